@@ -1,6 +1,7 @@
 """Lets Isochron subscribe to PostgreSQL and to itself."""
 
 import os
+import random
 import shutil
 import subprocess
 import sys
@@ -259,6 +260,47 @@ class Subscribing(unittest.TestCase):
         self.catch_up()
         self.assertEqual(ask(self.target, "SELECT * FROM t ORDER BY 1"), [(1, 2), (2, 3)])
         self.assertEqual(ask(self.target, "TABLE parts"), [])
+        self.drop()
+
+    def test_a_backlog_is_applied_by_its_net_effect(self):
+        self.pair(self.postgresql, """
+            CREATE TABLE t (id int PRIMARY KEY, place int UNIQUE, n int, large text);
+            CREATE TABLE pairs (a text, b numeric, n int, PRIMARY KEY (b, a));
+            CREATE TABLE log (n int)""", """
+            ALTER TABLE t ALTER large SET STORAGE EXTERNAL; ALTER TABLE pairs REPLICA IDENTITY FULL;
+            ALTER TABLE log REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR ALL TABLES""")
+        self.subscribe("WITH (copy_data = false, enabled = false)")
+        usual = ["INSERT INTO t VALUES ({a}, {a} + 100, 0, repeat('x', 3000)) ON CONFLICT DO NOTHING",
+                 "UPDATE t SET n = n + 1 WHERE id % 7 = {b} % 7", "DELETE FROM t WHERE id = {a}",
+                 "UPDATE t SET large = repeat('{b}', 3000) WHERE id = {a}",
+                 "INSERT INTO pairs VALUES ('{a}', {b} % 2, 0) "
+                 "ON CONFLICT (b, a) DO UPDATE SET n = pairs.n + 1",
+                 "UPDATE pairs SET b = b * 1.0 WHERE a = '{a}'", "DELETE FROM pairs WHERE a = '{a}'",
+                 "INSERT INTO log VALUES ({a})", "UPDATE log SET n = {b} WHERE n = {a}"]
+        # No single statement can write the net effect of this on the unique column.
+        moves = ("UPDATE t SET place = {b} WHERE id = {a} AND {b} NOT IN (SELECT place FROM t)",)
+        draw = random.Random(1)
+        for changes in usual, [*usual, *moves * 5]:
+            self.source.psql(";".join(
+                draw.choice(changes).format(a=draw.randrange(30), b=draw.randrange(30))
+                for _ in range(1500)))
+            self.alter("ENABLE")
+            self.catch_up()
+            self.alter("DISABLE")
+            for table in "t", "pairs", "log":
+                query = f"SELECT md5(x::text) FROM {table} x ORDER BY 1"
+                self.assertEqual(ask(self.target, query), ask(self.source, query), table)
+
+        # Each update of a missing row counts.
+        self.source.psql("INSERT INTO t VALUES (99)")
+        self.alter("ENABLE")
+        self.catch_up()
+        ask(self.target, "DELETE FROM t WHERE id = 99")
+        ask(self.source, "UPDATE t SET n = 1 WHERE id = 99; UPDATE t SET n = 2 WHERE id = 99")
+        self.catch_up()
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.ports[2]}/metrics") as page:
+            self.assertIn(f'missing_rows_total{{subscription="{self.name}"}} 2\n'.encode(),
+                          page.read())
         self.drop()
 
     def test_generated_columns_in_a_key(self):

@@ -16,19 +16,24 @@ using runtime::Task;
 
 namespace {
 
+// From this version on, a publication may have row filters and column lists.
+constexpr int kFiltersRowsAndColumns = 15;
 // From this version on, a publication may have generated columns, and lists only those it sends.
 constexpr int kListsSentColumns = 18;
 
 std::string TablesQuery(const std::vector<std::string>& publications, int version) {
   const auto quote = [](std::string* out, const std::string& name) { *out += QuoteConstant(name); };
+  const bool filters = version >= kFiltersRowsAndColumns;
   return absl::StrCat(
-      "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, t.rowfilter, a.attname, "
+      "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, ",
+      filters ? "t.rowfilter" : "NULL",
+      ", a.attname, "
       "a.attgenerated <> '', a.atttypid IN (790, 791) "  // These types are money and money[].
       "FROM pg_catalog.pg_publication_tables t "
       "JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname "
       "JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename "
-      "LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attname = ANY (t.attnames) "
-      "AND NOT a.attisdropped",
+      "LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND NOT a.attisdropped AND ",
+      filters ? "a.attname = ANY (t.attnames)" : "a.attnum > 0",
       version < kListsSentColumns ? " AND a.attgenerated = ''" : "", " WHERE t.pubname IN (",
       absl::StrJoin(publications, ", ", quote), ") ORDER BY a.attnum");
 }
@@ -157,6 +162,13 @@ std::vector<std::string> ColumnsToWrite(const Table& table, std::vector<std::str
     if (found && table.columns[*found].generated()) std::erase(columns, name);
   }
   return columns;
+}
+
+bool HasReplicaTriggers(const Catalog& catalog, const Table& table) {
+  return std::ranges::any_of(catalog.TreeOf(table), [](const Table* each) {
+    return std::ranges::any_of(
+        each->triggers, [](const Trigger& trigger) { return trigger.IsEnabled(/*replica=*/true); });
+  });
 }
 
 std::string QuoteTable(const TableName& name) {

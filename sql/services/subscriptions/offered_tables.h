@@ -46,6 +46,9 @@ std::vector<std::string> ColumnsToWrite(const Table& table, std::vector<std::str
                                         const std::vector<std::string>& generated);
 
 // These functions quote a table's name, and a list of names, for use in a statement.
+// Returns whether a trigger of the table or of a partition fires for a subscription's changes.
+bool HasReplicaTriggers(const Catalog& catalog, const Table& table);
+
 std::string QuoteTable(const TableName& name);
 std::string QuoteNames(const std::vector<std::string>& names);
 

@@ -31,7 +31,7 @@ namespace {
 
 using Demand = ConnectionString::Demand;
 
-constexpr int kOldestPublisher = 15;
+constexpr int kOldestPublisher = 14;
 constexpr uint32_t kProtocolThree = 3 << 16;
 constexpr uint32_t kTlsRequest = 80877103;
 constexpr int kScramIterationsMax = 10'000'000;
@@ -79,7 +79,7 @@ class PublisherLogin {
     may_differ_ = false;
     CO_RETURN_IF_ERROR((co_await publisher_->ReceiveRows(0)).status());
     if (publisher_->version() < kOldestPublisher)
-      co_return NotSupported("a publisher before PostgreSQL 15");
+      co_return NotSupported("a publisher before PostgreSQL 14");
     if (target_.needs_primary && publisher_->parameters_["in_hot_standby"] == "on")
       co_return absl::UnavailableError("the server is in hot standby mode");
     co_return std::move(publisher_);

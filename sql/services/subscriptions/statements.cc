@@ -134,8 +134,8 @@ Task<absl::Status> WorkAtPublisher(StatementState* state, const Subscription* su
   if (failover) CO_RETURN_IF_ERROR(CheckPublisherHasFailover(*publisher));
   if (!written.creates_slot || state->slot_maker != nullptr) co_return absl::OkStatus();
   const std::string create =
-      absl::StrCat("CREATE_REPLICATION_SLOT ", QuoteName(subscription->slot),
-                   " LOGICAL pgoutput (SNAPSHOT 'nothing'", failover ? ", FAILOVER)" : ")");
+      absl::StrCat("CREATE_REPLICATION_SLOT ", QuoteName(subscription->slot), " LOGICAL pgoutput ",
+                   failover ? "(SNAPSHOT 'nothing', FAILOVER)" : "NOEXPORT_SNAPSHOT");
   CO_RETURN_IF_ERROR((co_await publisher->Query(create, 4)).status());
   state->slot_maker = std::move(publisher);
   co_return absl::OkStatus();
@@ -147,6 +147,8 @@ Task<absl::Status> UpdateProgress(const Subscription* subscription, Frame* frame
   txn::Transaction* const transaction = &frame->transaction()->underlying();
   CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(subscription->id, transaction));
   if (progress.current_as_of == runtime::Timestamp(0)) progress.current_as_of = jobs.Now();
+  // The new job reports its own errors, and its first copy may take long until then.
+  if (subscription->enabled && progress.conflict == 0) progress.error.clear();
   progress.until = written.until.value_or(progress.until);
   progress.skip = written.skip.value_or(progress.skip);
   if (progress.skip != 0 && progress.skip < progress.position) {

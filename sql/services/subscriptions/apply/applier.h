@@ -33,12 +33,17 @@ class Applier {
   virtual std::string StreamOptions() const = 0;
 
   // One local transaction holds whole source transactions. Each attempt of it calls BeginAttempt(),
-  // Apply() for each message, and EndSource() after each source transaction. A new attempt gets the
-  // same messages again, or only the first ones. `message` lives until the call has ended.
+  // Apply() for each message, EndSource() after each source transaction, and EndAttempt(). A new
+  // attempt gets the same messages again, or only the first ones. `message` lives until the call
+  // has ended.
   virtual void BeginAttempt() = 0;
   virtual runtime::Task<absl::Status> Apply(Frame* frame, SourceTransaction source,
                                             const std::string* message) = 0;
   virtual runtime::Task<absl::Status> EndSource(Frame* frame) = 0;
+  virtual runtime::Task<absl::Status> EndAttempt(Frame* /*frame*/) { co_return absl::OkStatus(); }
+  // An attempt may reorder changes, and fail for that reason. After this call, no attempt does so
+  // until one has committed. Returns whether that makes a difference.
+  virtual bool KeepOrder() { return false; }
   // Tells the applier that the last attempt has committed.
   virtual void Committed() = 0;
 };

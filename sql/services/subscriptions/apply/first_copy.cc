@@ -59,13 +59,6 @@ class CopyFeed final : public SinkWithoutCopy {
   int64_t rows_ = 0;
 };
 
-bool HasReplicaTriggers(const Catalog& catalog, const Table& table) {
-  return std::ranges::any_of(catalog.TreeOf(table), [](const Table* each) {
-    return std::ranges::any_of(
-        each->triggers, [](const Trigger& trigger) { return trigger.IsEnabled(/*replica=*/true); });
-  });
-}
-
 Task<absl::StatusOr<int64_t>> CountRowsOf(Frame* frame, std::string source) {
   FirstValue count;
   CO_RETURN_IF_ERROR(co_await RunText(frame, "SELECT count(*) FROM " + source, &count));
@@ -335,7 +328,7 @@ Task<absl::Status> ExportSnapshot(const Following* following, Publisher* holder,
                       co_await AskForTables(holder, following->subscription.publications));
   const std::string create = absl::StrCat("CREATE_REPLICATION_SLOT isochron_copy_",
                                           absl::Hex(following->world().random().Next()),
-                                          " TEMPORARY LOGICAL pgoutput (SNAPSHOT 'export')");
+                                          " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT");
   CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> made,
                       co_await holder->Query(create, 4));
   if (made.empty()) co_return UnexpectedMessage();

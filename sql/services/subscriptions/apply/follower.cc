@@ -224,8 +224,12 @@ class Follower {
 
   Task<absl::Status> Commit(const RowStore* messages, std::vector<Stretch> batch) {
     Progress reached;
-    CO_RETURN_IF_ERROR(co_await following_.Commit(
-        &session_, std::bind_front(&Follower::TryApply, this, messages, batch, &reached)));
+    const Following::Work apply =
+        std::bind_front(&Follower::TryApply, this, messages, batch, &reached);
+    absl::Status status = co_await following_.Commit(&session_, apply);
+    if (!status.ok() && !IsPassing(status) && applier_.KeepOrder())
+      status = co_await following_.Commit(&session_, apply);
+    CO_RETURN_IF_ERROR(status);
     progress_ = std::move(reached);
     reader_.Confirm(progress_.position);
     stored_ = runtime::Now();
@@ -247,6 +251,7 @@ class Follower {
       }
       CO_RETURN_IF_ERROR(co_await applier_.EndSource(frame));
     }
+    CO_RETURN_IF_ERROR(co_await applier_.EndAttempt(frame));
     txn::Transaction* const transaction = &frame->transaction()->underlying();
     CO_ASSIGN_OR_RETURN(*reached, co_await LockProgress(following_.subscription.id, transaction));
     // SUB-ONCE: a commit whose outcome was unknown may have taken effect since.

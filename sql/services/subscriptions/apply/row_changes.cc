@@ -21,7 +21,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kValuesPerInsertMax = 1024;
+constexpr size_t kValuesPerStatementMax = 1024;
 
 // Returns the source's columns that form a key of the local table, or nothing.
 std::vector<size_t> LocalKeyIn(const SourceTable& source, const Table& table) {
@@ -68,6 +68,12 @@ class RowChanges::Statement {
 
   // Runs `text` with the parameters, and returns whether it has changed a row.
   Task<absl::StatusOr<bool>> Run(Frame* frame, std::string text) {
+    CO_ASSIGN_OR_RETURN(const int64_t changed, co_await Count(frame, std::move(text)));
+    co_return changed > 0;
+  }
+
+  // The same, but it returns the number of those rows.
+  Task<absl::StatusOr<int64_t>> Count(Frame* frame, std::string text) {
     CO_ASSIGN_OR_RETURN(const auto parsed, co_await ParseText(frame, std::move(text)));
     BoundStatement bound = BoundStatement::Of(parsed->front());
     bound.types = std::move(types_);
@@ -78,7 +84,7 @@ class RowChanges::Statement {
                         co_await QueryRun::Open(&quiet, &bound));
     // Without RETURNING, the first batch is the last.
     CO_RETURN_IF_ERROR((co_await run->Next()).status());
-    co_return run->rows_changed() > 0;
+    co_return static_cast<int64_t>(run->rows_changed());
   }
 
  private:
@@ -105,22 +111,31 @@ RowChanges::RowChanges(std::shared_ptr<const SourceTable> source, const Table& t
     }
   }
   key_is_unique_ = !key_.empty();
+  // No UPDATE may set a column that is GENERATED ALWAYS AS IDENTITY.
+  changes_sets_ = key_is_unique_ && std::ranges::all_of(written_, [this](size_t i) {
+                    return !targets_[i].always_identity || std::ranges::count(key_, i) > 0;
+                  });
   if (key_is_unique_) return;
   key_ = source_->identity;
   key_is_incomplete_ = LacksGeneratedPartOfKey(*source_, table);
 }
 
-absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields,
-                                            const FormatOptions& format) const {
+absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields, const FormatOptions& format,
+                                            std::string* key) const {
   if (fields->Number(2) != targets_.size()) return UnexpectedMessage();
   Tuple tuple;
+  tuple.reserve(targets_.size());
+  key->clear();
   for (const Target& target : targets_) {
+    const bool is_key = changes_sets_ && std::ranges::count(key_, tuple.size()) > 0;
     std::optional<Datum>& value = tuple.emplace_back();
     const char form = fields->Letter();
+    if (is_key) *key += form;
     if (form == 'n') value.emplace();
     if (form == 'n' || form == 'u') continue;
     const absl::string_view bytes = fields->Bytes(fields->Number(4));
     if (!fields->ok() || (form != 't' && form != 'b')) return UnexpectedMessage();
+    if (is_key) absl::StrAppend(key, bytes.size(), ":", bytes);
     if (form == 't') RETURN_IF_ERROR(CheckText(bytes));
     ASSIGN_OR_RETURN(Datum read, form == 't' ? FromText(target.type, bytes, format)
                                              : FromBinary(target.type, bytes));
@@ -129,35 +144,84 @@ absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields,
   return tuple;
 }
 
-Task<absl::Status> RowChanges::Insert(Frame* frame, std::vector<Tuple> rows) const {
-  const size_t rows_max = written_.empty() ? 1 : kValuesPerInsertMax / written_.size();
-  const std::string columns = absl::StrJoin(
-      written_, ",", [this](std::string* out, size_t i) { *out += targets_[i].name; });
+Task<absl::StatusOr<int64_t>> RowChanges::RunWithValues(Frame* frame, std::string before,
+                                                        std::vector<Tuple> rows,
+                                                        std::vector<size_t> columns,
+                                                        std::string after) const {
+  const size_t rows_max = std::max<size_t>(kValuesPerStatementMax / columns.size(), 1);
+  int64_t changed = 0;
   for (size_t next = 0; next < rows.size();) {
     // The number of rows is a power of two, so that few different plans are cached.
-    const size_t count =
-        std::bit_floor(std::max<size_t>(std::min(rows.size() - next, rows_max), 1));
+    const size_t count = std::bit_floor(std::min(rows.size() - next, rows_max));
     Statement statement;
-    std::string text =
-        absl::StrCat("INSERT INTO ", name_, " (", columns, ") OVERRIDING SYSTEM VALUE VALUES ");
+    std::string text = before + "VALUES ";
     for (size_t row = 0; row < count; ++row, ++next) {
-      for (const size_t i : written_) {
+      const char* separator = row > 0 ? ",(" : "(";
+      for (const size_t i : columns) {
         if (!rows[next][i]) {
           co_return SqlError(sqlstate::kDataException,
                              "the publisher has not sent the value of column " + targets_[i].name);
         }
-        absl::StrAppend(&text,
-                        i != written_.front() ? ","
-                        : row > 0             ? ",("
-                                              : "(",
+        absl::StrAppend(&text, std::exchange(separator, ","),
                         statement.Parameter(targets_[i], *std::move(rows[next][i])));
       }
       text += ")";
     }
-    if (written_.empty()) text = absl::StrCat("INSERT INTO ", name_, " DEFAULT VALUES");
-    CO_RETURN_IF_ERROR((co_await statement.Run(frame, std::move(text))).status());
+    CO_ASSIGN_OR_RETURN(const int64_t more, co_await statement.Count(frame, text + after));
+    changed += more;
   }
-  co_return absl::OkStatus();
+  co_return changed;
+}
+
+Task<absl::Status> RowChanges::Insert(Frame* frame, std::vector<Tuple> rows) const {
+  if (written_.empty()) {
+    for (size_t i = 0; i < rows.size(); ++i) {
+      Statement statement;
+      CO_RETURN_IF_ERROR(
+          (co_await statement.Run(frame, "INSERT INTO " + name_ + " DEFAULT VALUES")).status());
+    }
+    co_return absl::OkStatus();
+  }
+  const std::string columns = absl::StrJoin(
+      written_, ",", [this](std::string* out, size_t i) { *out += targets_[i].name; });
+  std::string head =
+      absl::StrCat("INSERT INTO ", name_, " (", columns, ") OVERRIDING SYSTEM VALUE ");
+  co_return (co_await RunWithValues(frame, std::move(head), std::move(rows), written_, ""))
+      .status();
+}
+
+std::string RowChanges::JoinByKey() const {
+  std::string text = ") v WHERE ";
+  for (size_t i = 0; i < key_.size(); ++i)
+    absl::StrAppend(&text, i > 0 ? " AND t." : "t.", targets_[key_[i]].name, " = v.column", i + 1);
+  return text;
+}
+
+Task<absl::StatusOr<int64_t>> RowChanges::UpdateAll(Frame* frame, std::vector<Tuple> rows) const {
+  std::vector<size_t> columns = key_;
+  std::vector<std::string> assignments;
+  for (const size_t i : written_) {
+    if (!rows.front()[i] || std::ranges::count(key_, i) > 0) continue;
+    columns.push_back(i);
+    assignments.push_back(absl::StrCat(targets_[i].name, " = v.column", columns.size()));
+  }
+  if (assignments.empty()) co_return 0;
+  const int64_t wanted = std::ssize(rows);
+  std::string head =
+      absl::StrCat("UPDATE ", own_rows_, " t SET ", absl::StrJoin(assignments, ", "), " FROM (");
+  CO_ASSIGN_OR_RETURN(const int64_t changed,
+                      co_await RunWithValues(frame, std::move(head), std::move(rows),
+                                             std::move(columns), JoinByKey()));
+  co_return wanted - changed;
+}
+
+Task<absl::StatusOr<int64_t>> RowChanges::DeleteAll(Frame* frame, std::vector<Tuple> rows) const {
+  if (rows.empty()) co_return 0;
+  const int64_t wanted = std::ssize(rows);
+  CO_ASSIGN_OR_RETURN(const int64_t changed,
+                      co_await RunWithValues(frame, "DELETE FROM " + own_rows_ + " t USING (",
+                                             std::move(rows), key_, JoinByKey()));
+  co_return wanted - changed;
 }
 
 absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* statement) const {

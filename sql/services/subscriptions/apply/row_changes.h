@@ -8,6 +8,7 @@
 #define SQL_SERVICES_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,8 +41,10 @@ class RowChanges {
 
   TableId table() const { return table_; }
   const SourceTable& source() const { return *source_; }
-  // Takes a TupleData of pgoutput, and converts its values to the local types.
-  absl::StatusOr<Tuple> TakeTuple(MessageFields* fields, const FormatOptions& format) const;
+  // Takes a TupleData of pgoutput, and converts its values to the local types. `key` gets a text
+  // that names the row, or "" if UpdateAll() and DeleteAll() cannot find it.
+  absl::StatusOr<Tuple> TakeTuple(MessageFields* fields, const FormatOptions& format,
+                                  std::string* key) const;
 
   runtime::Task<absl::Status> Insert(Frame* frame, std::vector<Tuple> rows) const;
   // Update() and Delete() return whether the row was there. Of equal rows they change one. `old`
@@ -49,6 +52,10 @@ class RowChanges {
   runtime::Task<absl::StatusOr<bool>> Update(Frame* frame, const Tuple* old,
                                              const Tuple* now) const;
   runtime::Task<absl::StatusOr<bool>> Delete(Frame* frame, const Tuple* old) const;
+  // These change rows with different keys, and return how many were not there. The updates keep
+  // their keys, and all have values for the same columns.
+  runtime::Task<absl::StatusOr<int64_t>> UpdateAll(Frame* frame, std::vector<Tuple> rows) const;
+  runtime::Task<absl::StatusOr<int64_t>> DeleteAll(Frame* frame, std::vector<Tuple> rows) const;
 
  private:
   class Statement;
@@ -58,6 +65,14 @@ class RowChanges {
     bool always_identity = false;
   };
 
+  // Runs `before`, a list of VALUES with these columns of the rows, and `after`, in as many
+  // statements as that takes. Returns the number of rows that have changed.
+  runtime::Task<absl::StatusOr<int64_t>> RunWithValues(Frame* frame, std::string before,
+                                                       std::vector<Tuple> rows,
+                                                       std::vector<size_t> columns,
+                                                       std::string after) const;
+  // Returns the end of a statement that joins the table `t` with VALUES that begin with the key.
+  std::string JoinByKey() const;
   // Returns the condition that finds the row.
   absl::StatusOr<std::string> Locate(const Tuple& old, Statement* statement) const;
   // Updates a row by a delete and an insert, because no UPDATE may set a column GENERATED ALWAYS.
@@ -73,6 +88,7 @@ class RowChanges {
   std::vector<std::string> others_;  // The local columns that the source lacks, unless generated.
   std::vector<size_t> key_;          // The source's columns by which a row is searched.
   bool key_is_unique_ = false;
+  bool changes_sets_ = false;       // UpdateAll() and DeleteAll() serve the table.
   bool key_is_incomplete_ = false;  // The publisher has left generated columns out of its key.
 };
 

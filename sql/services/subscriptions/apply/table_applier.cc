@@ -24,7 +24,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kHeldInsertBytesMax = 64 << 10;
+constexpr size_t kHeldBytesMax = 256 << 10;
 constexpr uint64_t kIsIdentityColumn = 1;
 constexpr uint64_t kRestartsIdentity = 2;
 
@@ -64,6 +64,12 @@ std::set<std::string> ReferringParentsOf(const Catalog& catalog, const std::set<
 }
 
 }  // namespace
+
+TableApplier::OpenTable::OpenTable(std::shared_ptr<const SourceTable> source,
+                                   const Catalog& catalog, const Table& table)
+    : rows(std::move(source), table),
+      has_triggers(HasReplicaTriggers(catalog, table)),
+      has_deferrable_index(HasDeferrableIndex(catalog, table)) {}
 
 Task<absl::Status> TableApplier::LoadTables() {
   const std::unique_ptr<txn::ReadOnly> snapshot =
@@ -115,13 +121,13 @@ std::string TableApplier::StreamOptions() const {
 void TableApplier::BeginAttempt() {
   new_sources_.clear();
   open_.clear();
-  inserting_ = nullptr;
-  inserts_.clear();
-  insert_bytes_ = 0;
+  last_ = nullptr;
+  held_bytes_ = 0;
   missing_rows_ = 0;
 }
 
 void TableApplier::Committed() {
+  keeps_order_ = false;
   for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
   if (missing_rows_ == 0) return;
   MetricsOfSubscription(&following_.world().metrics(), following_.subscription.name)
@@ -145,8 +151,8 @@ absl::Status TableApplier::Describe(MessageFields fields) {
   return fields.status();
 }
 
-absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransaction source,
-                                                     uint64_t oid) {
+absl::StatusOr<TableApplier::OpenTable*> TableApplier::Open(Frame* frame, SourceTransaction source,
+                                                            uint64_t oid) {
   if (source.skipped) return nullptr;
   const Sources& sources = new_sources_.contains(oid) ? new_sources_ : sources_;
   const auto described = sources.find(oid);
@@ -174,36 +180,56 @@ absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransac
                                                                   {.names = {}, .deferred = true}));
     }
   }
-  return &open_.try_emplace(oid, described->second, *table).first->second;
+  return &open_.try_emplace(oid, described->second, frame->catalog(), *table).first->second;
+}
+
+Task<absl::Status> TableApplier::FlushTable(Frame* frame, OpenTable* table) {
+  CO_ASSIGN_OR_RETURN(const int64_t missing, co_await table->held.Write(frame));
+  missing_rows_ += missing;
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> TableApplier::Flush(Frame* frame) {
-  if (inserts_.empty()) co_return absl::OkStatus();
-  insert_bytes_ = 0;
-  co_return InTable(*inserting_, co_await inserting_->Insert(frame, std::exchange(inserts_, {})));
+  if (std::exchange(last_, nullptr) == nullptr) co_return absl::OkStatus();
+  held_bytes_ = 0;
+  // Only the caller changes the map, so its iterators outlast the waits.
+  for (auto& [oid, table] : open_) {
+    if (table.held.empty()) continue;
+    CO_RETURN_IF_ERROR(InTable(table.rows, co_await FlushTable(frame, &table)));
+  }
+  co_return absl::OkStatus();
 }
 
-Task<absl::Status> TableApplier::ChangeRow(Frame* frame, char action, const RowChanges* target,
+Task<absl::Status> TableApplier::EndSource(Frame* frame) {
+  if (IsOrdered(last_)) CO_RETURN_IF_ERROR(co_await Flush(frame));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableApplier::ChangeRow(Frame* frame, char action, OpenTable* table,
                                            MessageFields fields) {
-  const size_t bytes = fields.rest().size();
-  const bool has_old = fields.Letter() != 'N';
-  CO_ASSIGN_OR_RETURN(Tuple first, target->TakeTuple(&fields, frame->format()));
-  if (action == 'I') {
-    inserting_ = target;
-    inserts_.push_back(std::move(first));
-    insert_bytes_ += bytes;
+  const RowChanges& target = table->rows;
+  const bool has_both = fields.Letter() != 'N' && action == 'U';
+  std::string key;
+  CO_ASSIGN_OR_RETURN(Tuple old, target.TakeTuple(&fields, frame->format(), &key));
+  std::string new_key = key;
+  Tuple now;
+  if (has_both) {
+    fields.Letter();
+    CO_ASSIGN_OR_RETURN(now, target.TakeTuple(&fields, frame->format(), &new_key));
+  }
+  Tuple* const last = has_both ? &now : &old;
+  const bool shares =
+      !key.empty() && key == new_key && !table->has_deferrable_index && !IsOrdered(table);
+  if (!shares) key.clear();
+  if (shares || action == 'I') {
+    if (table->held.Hold(action, key, last)) co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(co_await FlushTable(frame, table));
+    table->held.Hold(action, key, last);
     co_return absl::OkStatus();
   }
-  absl::StatusOr<bool> found;
-  if (action == 'D') {
-    found = co_await target->Delete(frame, &first);
-  } else if (has_old) {
-    fields.Letter();
-    CO_ASSIGN_OR_RETURN(const Tuple now, target->TakeTuple(&fields, frame->format()));
-    found = co_await target->Update(frame, &first, &now);
-  } else {
-    found = co_await target->Update(frame, &first, &first);
-  }
+  if (!table->held.empty()) CO_RETURN_IF_ERROR(co_await FlushTable(frame, table));
+  const absl::StatusOr<bool> found =
+      co_await (action == 'D' ? target.Delete(frame, &old) : target.Update(frame, &old, last));
   if (found.ok() && !*found) ++missing_rows_;
   co_return found.status();
 }
@@ -215,8 +241,9 @@ Task<absl::Status> TableApplier::Truncate(Frame* frame, SourceTransaction source
   std::vector<std::string> names;
   std::set<TableId> emptied;
   for (uint64_t i = 0; i < count && fields.ok(); ++i) {
-    CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
-    if (target == nullptr) continue;
+    CO_ASSIGN_OR_RETURN(const OpenTable* const table, Open(frame, source, fields.Number(4)));
+    if (table == nullptr) continue;
+    const RowChanges* const target = &table->rows;
     names.push_back(WithoutChildren(*frame->catalog().FindTable(target->table())) +
                     QuoteTable(target->source().name));
     emptied.insert(target->table());
@@ -251,11 +278,13 @@ Task<absl::Status> TableApplier::Apply(Frame* frame, SourceTransaction source,
     co_return co_await Truncate(frame, source, fields);
   }
   if (action != 'I' && action != 'U' && action != 'D') co_return UnexpectedMessage();
-  CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
-  if (target == nullptr) co_return absl::OkStatus();
-  if (action != 'I' || target != inserting_ || insert_bytes_ > kHeldInsertBytesMax)
-    CO_RETURN_IF_ERROR(co_await Flush(frame));
-  co_return InTable(*target, co_await ChangeRow(frame, action, target, fields));
+  CO_ASSIGN_OR_RETURN(OpenTable* const table, Open(frame, source, fields.Number(4)));
+  if (table == nullptr) co_return absl::OkStatus();
+  const bool must_follow = table != last_ && (IsOrdered(table) || IsOrdered(last_));
+  if (must_follow || held_bytes_ > kHeldBytesMax) CO_RETURN_IF_ERROR(co_await Flush(frame));
+  last_ = table;
+  held_bytes_ += message->size();
+  co_return InTable(table->rows, co_await ChangeRow(frame, action, table, fields));
 }
 
 }  // namespace sql::subscriptions
