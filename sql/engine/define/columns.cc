@@ -14,6 +14,7 @@
 #include "sql/engine/define/tables/sequences.h"
 #include "sql/engine/define/tables/storage_hints.h"
 #include "sql/engine/plan/bind/type_name.h"
+#include "sql/engine/plan/definitions/definition_binder.h"
 #include "sql/engine/types/text/collation.h"
 #include "sql/engine/types/type_definition.h"
 
@@ -157,6 +158,11 @@ absl::Status DefineGeneration(const Editor& editor, const Table& table, Column* 
     if (!input->generated()) continue;
     return Error(sqlstate::kInvalidObjectDefinition, "cannot use generated column ",
                  Quoted(input->name), " in column generation expression");
+  }
+  // As in PostgreSQL, the cast to the column's type may depend on the session.
+  if (!stored.immutable()) {
+    ASSIGN_OR_RETURN(stored.bound, BindTableExpression(editor.catalog(), stored.definition, &table,
+                                                       kUnknownType));
   }
   if (!stored.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition, "generation expression is not immutable");

@@ -43,6 +43,8 @@ class SessionFacts {
   virtual int64_t transaction_start() const = 0;
   virtual int64_t statement_start() const = 0;
   virtual int64_t clock() const = 0;
+  // The same, but a client's session gets a later time from each call.
+  virtual int64_t RisingClock() const { return clock(); }
   virtual runtime::Random& random() const = 0;
   virtual const std::string& user() const = 0;
   // The user that logged in, whatever SET ROLE and SET SESSION AUTHORIZATION have done since.

@@ -298,6 +298,12 @@ int64_t Frame::clock() const {
   return session_.inputs.Clock(ToTimestamptz(session_.database.Now()));
 }
 
+int64_t Frame::RisingClock() const {
+  session_.rising_clock =
+      std::max(session_.rising_clock + 1, ToTimestamptz(session_.database.Now()));
+  return session_.inputs.Clock(session_.rising_clock);
+}
+
 const BoundStatement& Frame::ClientStatement() const {
   const BoundStatement* outermost = statement_;
   for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {

@@ -159,6 +159,7 @@ class Frame final : public SessionFacts {
   int64_t transaction_start() const override { return session_.format.now; }
   int64_t statement_start() const override;
   int64_t clock() const override;
+  int64_t RisingClock() const override;
   runtime::Random& random() const override { return session_.inputs.random(); }
   const std::string& user() const override {
     return acting_user_ != nullptr ? *acting_user_ : settings().effects().user;

@@ -163,6 +163,7 @@ struct SessionState {
 
   std::string server_address;  // Where the client has connected. Empty without a TCP connection.
   std::optional<SeededRandom> seeded;  // Only random() uses it, so UUIDs stay unique.
+  int64_t rising_clock = 0;            // The last result of Frame::RisingClock().
   RowAddresses row_addresses;
 
   // The services' parts of the session. The constructor makes them last, and they never change.

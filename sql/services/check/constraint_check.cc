@@ -48,6 +48,8 @@ absl::Status ConstraintCheck::Bind(const std::set<std::string>& skipped,
                       OfConstraint(check.name, "a row violates the check constraint")});
   }
   for (const auto& [position, value] : bound_->generated) {
+    // The cast to the column's type may have followed the writer's settings, such as its time zone.
+    if (VolatilityOf(*value) != Volatility::kImmutable) continue;
     const Column& column = table_.columns[position];
     rules_.push_back({Rule::Kind::kEqualsColumn, value, position,
                       OfColumn(column, "a stored value differs from its generation expression",

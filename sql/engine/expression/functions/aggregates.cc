@@ -363,6 +363,24 @@ class BitsOfValues : public OfValues {
 
 // --- Aggregates that collect values ---
 
+// Implements any_value().
+class FirstOfValues : public OfValues {
+ public:
+  explicit FirstOfValues(const Function&) {}
+  size_t bytes() const override { return sizeof(*this) + first_.bytes(); }
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    if (count_ == 1) first_ = value;
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return first_; }
+  Datum Saved() const override { return first_; }
+
+ private:
+  Datum first_;
+};
+
 // Implements string_agg(). Each value but the first is preceded by its own separator.
 class Joined : public Accumulator {
  public:
@@ -472,6 +490,8 @@ constexpr FunctionEntry kAggregates[] = {
     {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(T[]) T[]", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
 
+    {"any_value(T) T", Make<FirstOfValues>, 0, runtime::Level::k4},
+    {"any_value(T[]) T[]", Make<FirstOfValues>, 0, runtime::Level::k4},
     {"bool_and(bool) bool", Make<TruthOfValues<true>>},
     {"every(bool) bool", Make<TruthOfValues<true>>},
     {"bool_or(bool) bool", Make<TruthOfValues<false>>},

@@ -11,10 +11,12 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/batches/function_loop.h"
 #include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/functions/random_uuid.h"
 #include "sql/engine/expression/registry.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/numbers/decimal.h"
+#include "sql/engine/types/time/calendar.h"
 #include "sql/engine/types/time/datetime.h"
 #include "sql/engine/types/time/extract.h"
 #include "sql/engine/types/time/zoned_time.h"
@@ -25,6 +27,22 @@ namespace {
 int64_t Now(const Evaluation& in) { return in.session->transaction_start(); }
 int64_t StatementTime(const Evaluation& in) { return in.session->statement_start(); }
 int64_t ClockTime(const Evaluation& in) { return in.session->clock(); }
+
+// A version 7 UUID begins with the milliseconds since 1970, and has their fraction after its version.
+absl::StatusOr<Datum> OrderedUuidAfter(const Evaluation& in, const Interval& shift) {
+  ASSIGN_OR_RETURN(const int64_t time,
+                   AddToTimestamptz(in.session->RisingClock(), shift, ZoneOf(in)));
+  constexpr int64_t kEpoch = kUnixEpochSeconds * 1'000'000;
+  if (time < -kEpoch || time >= (int64_t{1000} << 48) - kEpoch)
+    return SqlError(sqlstate::kDatetimeOverflow, "timestamp out of range for UUID version 7");
+  const auto microseconds = static_cast<uint64_t>(time + kEpoch);
+  const uint64_t head = (microseconds / 1000) << 16 | (microseconds % 1000 * 4096 / 1000);
+  Uuid uuid = RandomUuid(in);
+  for (size_t i = 0; i < 8; ++i) uuid[i] = static_cast<uint8_t>(head >> (56 - 8 * i));
+  return Datum(WithVersion(7, uuid));
+}
+
+absl::StatusOr<Datum> OrderedUuid(const Evaluation& in) { return OrderedUuidAfter(in, Interval()); }
 
 // --- Fields ---
 
@@ -281,6 +299,8 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"transaction_timestamp() timestamptz", Wrap<Now>, kStable},
     {"statement_timestamp() timestamptz", Wrap<StatementTime>, kStable},
     {"clock_timestamp() timestamptz", Wrap<ClockTime>, kVolatile},
+    {"uuidv7() uuid", Wrap<OrderedUuid>, kVolatile, runtime::Level::k4},
+    {"uuidv7(shift interval) uuid", Wrap<OrderedUuidAfter>, kVolatile, runtime::Level::k4},
 
     {"extract(text, date) numeric", Wrap<ExtractField>},
     {"extract(text, time) numeric", Wrap<ExtractField>},
