@@ -13,6 +13,7 @@
 #include "sql/engine/catalog/builtins/extensions.h"
 #include "sql/engine/types/modifier.h"
 #include "sql/extensions/xml/xml.h"
+#include "sql/extensions/xml/xml_parser.h"
 
 namespace sql::xml_export {
 namespace {
