@@ -101,6 +101,13 @@ add_floor(
     migrate/late_writes.cc
     migrate/differences.cc
     migrate/inventory.cc
+    migrate/failing_change.cc
+    migrate/follower_watch.cc
+    migrate/late_definitions.cc
+    migrate/source_defaults.cc
+    migrate/source_rights.cc
+    migrate/text_order.cc
+    migrate/way_back.cc
   FLOORS runtime runtime/real truetime sql/engine/types sql/services/backup server workload/checker
          workload/sql cli/common
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

@@ -1,5 +1,6 @@
 // isochron migrate: moves a database from PostgreSQL while it is in use.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,7 +34,8 @@ class MigrateCommand final : public Command {
       for (CLI::Option* const other : goals) added->excludes(other);
       goals.push_back(added);
     };
-    add_goal("--check", Goal::kCheck, "Only say what Isochron would refuse");
+    add_goal("--check", Goal::kCheck,
+             "Only say what would change or fail, or how the follower does");
     add_goal("--cut-over", Goal::kCutOver, "Stop the writes to PostgreSQL, and allow them here");
     add_goal("--go-back", Goal::kGoBack, "After --way-back: return the writes to PostgreSQL");
     add_goal("--end", Goal::kEnd, "Stop following, and leave the writes where they are");
@@ -45,6 +47,15 @@ class MigrateCommand final : public Command {
         ->add_flag("--accept-schema-changes", options_.accept_schema_changes,
                    "The source's schema has changed, and you have changed Isochron's alike")
         ->needs("--cut-over");
+    migrate
+        ->add_flag("--copy", options_.copies_back,
+                   "Copy the changed tables back, instead of waiting for PostgreSQL to catch up")
+        ->needs("--go-back");
+    migrate
+        ->add_option("--isolation", options_.isolation,
+                     "The database's isolation level; the default is that of the source")
+        ->type_name("LEVEL")
+        ->check(CLI::IsMember({"read-committed", "repeatable-read", "serializable"}));
     connection_.Describe(migrate);
     return migrate;
   }
@@ -55,7 +66,8 @@ class MigrateCommand final : public Command {
           "--from wants a URL, such as postgresql://user@host:5432/shop"));
     }
     if (options_.goal == MoveOptions::Goal::kGoBack || options_.goal == MoveOptions::Goal::kEnd)
-      WarnOfIdleFlags(*migrate_, {"--skip-refused"}, "with --go-back or --end");
+      WarnOfIdleFlags(*migrate_, {"--skip-refused", "--isolation"}, "with --go-back or --end");
+    std::ranges::replace(options_.isolation, '-', ' ');
     absl::StatusOr<Side> source = Side::Connect({SqlTarget{.address = from_}});
     if (!source.ok()) return Refuse(source.status());
     const absl::StatusOr<std::vector<SqlTarget>> nodes = connection_.Reach();

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/migrate/schema_copy.h"
 #include "cli/terminal/progress_line.h"
 #include "runtime/base/status_macros.h"
 
@@ -30,9 +31,10 @@ std::string QueryOfRelations(const std::string& columns, char kind) {
 // Returns the number of rows, and a sum that does not depend on their order.
 absl::StatusOr<std::vector<std::string>> ChecksumOfRows(const std::string& columns,
                                                         const std::string& from, Side* side) {
-  ASSIGN_OR_RETURN(TextRows rows,
-                   side->Rows(absl::StrCat("SELECT count(*), sum(('x' || left(md5(ROW(", columns,
-                                           ")::text), 15))::bit(60)::bigint) FROM ", from)));
+  ASSIGN_OR_RETURN(
+      TextRows rows,
+      side->Rows(absl::StrCat("SELECT count(*), sum(('x' || left(md5(convert_to(ROW(", columns,
+                              ")::text, 'UTF8')), 15))::bit(60)::bigint) FROM ", from)));
   return std::move(rows.at(0));
 }
 
@@ -82,6 +84,18 @@ absl::Status CopyLargeObject(const std::string& oid, Side* from, Side* to) {
   }
 }
 
+// Returns the search path with which the sessions of a relation's owner start.
+absl::StatusOr<std::string> PathOfOwner(const std::string& relation, Side* side) {
+  return side->Value(absl::StrCat(R"(
+      SELECT coalesce((
+        SELECT substr(one, strpos(one, '=') + 1) FROM pg_db_role_setting, unnest(setconfig) one
+        WHERE one ~* '^search_path='
+        AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+        AND setrole IN (0, (SELECT relowner FROM pg_class WHERE oid = )",
+                                  QuotedText(relation), R"(::regclass))
+        ORDER BY setrole DESC, setdatabase DESC LIMIT 1), '"$user", public'))"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
@@ -99,7 +113,9 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
       EXISTS (SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid WHERE indrelid = c.oid
               AND indisprimary AND attnum = ANY (indkey) AND attgenerated <> ''),
       c.oid IN (SELECT objid FROM pg_depend
-                WHERE classid = 'pg_class'::regclass AND deptype = 'e'))",
+                WHERE classid = 'pg_class'::regclass AND deptype = 'e'),
+      NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate
+                  AND (indisprimary OR indisreplident)))",
                                                                     'r')));
   std::vector<MovedTable> tables;
   for (const std::vector<std::string>& row : rows) {
@@ -111,17 +127,14 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
                       .lacks_identity = !is_full && !has_key,
                       .has_virtual_identity = !has_key && row[5] == "t",
                       .has_generated_key = row[6] == "t",
+                      .is_found_by_all_columns = row[8] == "t",
                       .of_extension = row[7] == "t"});
   }
   return tables;
 }
 
 absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind) {
-  ASSIGN_OR_RETURN(const TextRows rows, side->Rows(QueryOfRelations("0", kind)));
-  std::vector<std::string> names;
-  names.reserve(rows.size());
-  for (const std::vector<std::string>& row : rows) names.push_back(row[0]);
-  return names;
+  return side->Column(QueryOfRelations("0", kind));
 }
 
 absl::Status PublishMovedTables(const std::vector<MovedTable>& tables,
@@ -202,7 +215,7 @@ absl::StatusOr<std::string> CompareContents(Side* from, Side* to) {
   return verdict;
 }
 
-absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron) {
+absl::Status RefreshMovedViews(Side* from, Side* to, Side* isochron) {
   const std::string query = QueryOfRelations("c.relispopulated", 'm');
   ASSIGN_OR_RETURN(const TextRows theirs, from->Rows(query));
   ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
@@ -216,9 +229,11 @@ absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron) {
   for (const std::vector<std::string>& view : to == isochron ? ours : theirs) {
     if (!filled.contains(view[0]) || !present.contains(view[0])) continue;
     // The view's functions may rely on the usual path, and its owner may be under policies.
-    RETURN_IF_ERROR(
-        to->Run(absl::StrCat("SET LOCAL search_path = public; SET LOCAL row_security = ",
-                             "on; REFRESH MATERIALIZED VIEW ", view[0])));
+    ASSIGN_OR_RETURN(const std::string path, PathOfOwner(view[0], isochron));
+    const absl::Status refreshed = to->Run(
+        absl::StrCat("SELECT set_config('search_path', ", QuotedText(path),
+                     ", true); SET LOCAL row_security = on; REFRESH MATERIALIZED VIEW ", view[0]));
+    RETURN_IF_ERROR(Explained(refreshed, "cannot refresh " + view[0]));
   }
   return absl::OkStatus();
 }
@@ -242,10 +257,8 @@ absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
     RETURN_IF_ERROR(from->client().Run(copy + " TO STDOUT", reader));
     return sent;
   };
-  return to->client().Run(
-      absl::StrCat("SET LOCAL session_replication_role = replica; DELETE FROM ONLY ", table.name,
-                   "; ", copy, " FROM STDIN"),
-      receiver);
+  return to->client().Run(absl::StrCat("DELETE FROM ONLY ", table.name, "; ", copy, " FROM STDIN"),
+                          receiver);
 }
 
 absl::Status CopySequences(Side* from, Side* to, const std::set<std::string>& used) {

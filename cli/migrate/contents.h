@@ -26,6 +26,8 @@ struct MovedTable {
   bool has_virtual_identity = false;
   // The primary key has a generated column, which PostgreSQL as a subscriber cannot match.
   bool has_generated_key = false;
+  // PostgreSQL as a subscriber has no key to find a row by, and so compares all columns.
+  bool is_found_by_all_columns = false;
   // It belongs to an extension, whose script may have inserted rows on both sides.
   bool of_extension = false;
 
@@ -56,9 +58,10 @@ absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables,
 absl::StatusOr<std::string> CompareContents(Side* from, Side* to);
 
 // Refreshes each materialized view of `to` that has rows in `from`. `isochron` is one of the two.
-absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron);
+absl::Status RefreshMovedViews(Side* from, Side* to, Side* isochron);
 
-// These functions replace what `to` has. Nobody else may write to `to` meanwhile.
+// These functions replace what `to` has. Nobody else may write to `to` meanwhile. The first needs an
+// open block without triggers and foreign keys.
 absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to);
 // Each sequence in `used` stays where it is, if it is ahead of that of `from`. Fails if a sequence
 // is behind afterwards.

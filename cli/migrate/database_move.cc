@@ -1,7 +1,6 @@
 #include "cli/migrate/database_move.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 #include <set>
 #include <utility>
@@ -9,18 +8,20 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "cli/common/printable.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/differences.h"
+#include "cli/migrate/follower_watch.h"
 #include "cli/migrate/inventory.h"
+#include "cli/migrate/late_definitions.h"
 #include "cli/migrate/late_writes.h"
 #include "cli/migrate/moved_results.h"
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
+#include "cli/migrate/source_defaults.h"
+#include "cli/migrate/text_order.h"
+#include "cli/migrate/way_back.h"
 #include "cli/migrate/write_guard.h"
-#include "cli/terminal/progress_line.h"
 #include "runtime/base/status_macros.h"
 
 namespace cli {
@@ -34,22 +35,18 @@ using Goal = MoveOptions::Goal;
 constexpr char kStageFollowing[] = "Isochron follows PostgreSQL, whose schema is ";
 constexpr char kStageCuttingOver[] = "Isochron has all data";
 constexpr char kStageWayBack[] = "PostgreSQL follows Isochron";
+constexpr char kStageWaiting[] = "PostgreSQL waits for a copy";
 constexpr char kStageGoingBack[] = "PostgreSQL has all data";
 
-// From this release on, a subscription changes a table as its owner, whom policies may hold back.
-constexpr int kReleaseThatAppliesAsOwner = 16;
 // From this release on, a standby can keep a copy of a slot.
 constexpr int kReleaseWithFailoverSlots = 17;
 
 constexpr int kPollMilliseconds = 100;
-// The number of polls for which the writes stay stopped while the other side catches up.
-constexpr int kPollsWithoutWritesMax = 300;
-constexpr int kPollsWithoutProgressMax = 6000;
 constexpr char kBeginSnapshot[] = "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
-void Tell(const std::string& text) {
-  absl::PrintF("%s\n", Printable(text));
-  std::fflush(stdout);
+std::string RemarkOnWaiting(const std::string& cause) {
+  return "PostgreSQL cannot follow Isochron: " + cause +
+         ". So --go-back copies each changed table while the writes are stopped.";
 }
 
 // Returns a new session whose block has taken its snapshot.
@@ -98,23 +95,21 @@ class DatabaseMove {
   std::string SetStage(const std::string& stage) const {
     return absl::StrCat("COMMENT ON PUBLICATION ", name_, " IS ", QuotedText(stage));
   }
-  absl::StatusOr<bool> IsSubscribed(Side* side) const;
-  // Returns the statement with which PostgreSQL follows Isochron. `options` start with a comma.
-  std::string CreateWayBack(const char* options) const;
-  // The comment on this empty publication has the constraints that wait for the first copy.
-  std::string WaitingConstraints() const { return name_ + "_constraints"; }
-  absl::StatusOr<std::string> CommentOnPublication(const std::string& name);
+  // The comment on this empty publication has the definitions that wait for the first copy.
+  std::string LateDefinitions() const { return name_ + "_constraints"; }
+  FollowerWatch Follower(const Side* side) {
+    return {&source_, &*target_, name_, side != &source_};
+  }
+  bool HasWayBack() const { return stage_ == kStageWayBack || stage_ == kStageWaiting; }
 
   absl::Status Begin();
   absl::Status LoadSchema(const DumpedSchema& schema, std::vector<std::string> remarks);
   absl::Status ChooseTables(Side* from, Side* to);
+  absl::Status Follow();
   absl::Status Subscribe();
-  absl::Status AwaitFirstCopy();
-  absl::Status AddWaitingConstraints();
   absl::Status CopyUnpublishedTables();
   absl::Status CompareWhileWritesGoOn();
-  absl::Status AwaitPosition(Side* from, const std::string& lsn, int polls_max);
-  absl::Status CheckWayBack();
+  absl::Status CheckFollower();
   absl::Status CutOver();
   absl::Status GoBack();
   // Stops the writes to `from`, gives `to` all that it lacks, and stores `stage`.
@@ -139,12 +134,6 @@ class DatabaseMove {
   bool finished_ = false;  // The other side may be writable already.
 };
 
-absl::StatusOr<std::string> DatabaseMove::CommentOnPublication(const std::string& name) {
-  return target_->Value(
-      "SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = " +
-      QuotedText(name));
-}
-
 absl::Status DatabaseMove::ReadStage() {
   RETURN_IF_ERROR(ExcludeOtherMoves(&source_));
   // A slot's name must be unique in its cluster, and has only a few characters to choose from.
@@ -157,15 +146,8 @@ absl::Status DatabaseMove::ReadStage() {
   stage_.clear();
   if (exists.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(target_, cluster_.NewSession(source_.database()));
-  ASSIGN_OR_RETURN(stage_, CommentOnPublication(name_));
+  ASSIGN_OR_RETURN(stage_, target_->CommentOnPublication(name_));
   return absl::OkStatus();
-}
-
-absl::StatusOr<bool> DatabaseMove::IsSubscribed(Side* side) const {
-  ASSIGN_OR_RETURN(
-      const std::string found,
-      side->Value("SELECT true FROM pg_subscription WHERE subname = " + QuotedText(name_)));
-  return !found.empty();
 }
 
 absl::Status DatabaseMove::Advance() {
@@ -174,35 +156,46 @@ absl::Status DatabaseMove::Advance() {
   if (stage_.empty() && finished_) return absl::OkStatus();
   if (stage_ != kStageGoingBack && !stage_.starts_with(kStageFollowing)) {  // PostgreSQL was left.
     ASSIGN_OR_RETURN(const LateWrites late, FindLateWrites(&source_));
-    if (!late.report.empty()) Tell(late.report + ".");
-    if (goal == Goal::kGoBack && stage_ == kStageWayBack) RETURN_IF_ERROR(late.CheckNoneIsLost());
+    if (!late.report.empty()) TellOfMove(late.report + ".");
+    if (goal == Goal::kGoBack && HasWayBack()) RETURN_IF_ERROR(late.CheckNoneIsLost());
   }
   if (stage_.empty() && (goal == Goal::kGoBack || goal == Goal::kEnd))
     return absl::FailedPreconditionError("no move of this database is under way");
-  if (stage_.empty()) RETURN_IF_ERROR(Begin());
+  const bool begins = stage_.empty();
+  if (begins) RETURN_IF_ERROR(Begin());
   if (stage_.empty()) return absl::OkStatus();
   if (stage_ == kStageGoingBack && (goal == Goal::kGoBack || goal == Goal::kEnd)) return End();
   if (stage_ == kStageCuttingOver && (goal == Goal::kCutOver || goal == Goal::kEnd))
     return FinishCutOver();
   if (goal == Goal::kEnd) return End();
-  if (stage_ == kStageWayBack && goal == Goal::kGoBack) return GoBack();
-  if (stage_ == kStageWayBack && finished_) return absl::OkStatus();
-  if (!stage_.starts_with(kStageFollowing) || goal == Goal::kCheck || goal == Goal::kGoBack) {
+  if (HasWayBack() && goal == Goal::kGoBack) return GoBack();
+  if (HasWayBack() && finished_) return absl::OkStatus();
+  if (goal == Goal::kCheck && !IsBetweenSides()) return CheckFollower();
+  if (!stage_.starts_with(kStageFollowing) || goal == Goal::kGoBack) {
     return absl::FailedPreconditionError(absl::StrCat(
         "that does not fit the move that is under way: ", stage_.substr(0, stage_.find(','))));
   }
+  if (!begins && !options_.isolation.empty()) {
+    ASSIGN_OR_RETURN(const std::string said, SetIsolation(&*target_, options_.isolation));
+    TellOfMove(said + ".");
+  }
+  RETURN_IF_ERROR(Follow());
+  if (goal == Goal::kCutOver) return CutOver();
+  TellOfMove("Isochron follows PostgreSQL, and is read-only. Add --cut-over to move the writes.");
+  return absl::OkStatus();
+}
+
+absl::Status DatabaseMove::Follow() {
   // An interrupted cut-over may have left the writes stopped.
   RETURN_IF_ERROR(ResumeWrites(&source_));
   RETURN_IF_ERROR(ChooseTables(&source_, &*target_));
   RETURN_IF_ERROR(Subscribe());
-  RETURN_IF_ERROR(AwaitFirstCopy());
-  RETURN_IF_ERROR(AddWaitingConstraints());
+  RETURN_IF_ERROR(Follower(&*target_).AwaitFirstCopy());
+  TellOfMove("The rows are copied.");
+  RETURN_IF_ERROR(AddLateDefinitions(&*target_, LateDefinitions()));
   RETURN_IF_ERROR(CompareWhileWritesGoOn());
   RETURN_IF_ERROR(CopyUnpublishedTables());  // A materialized view may read them.
-  RETURN_IF_ERROR(RefreshMovedViews(&source_, &*target_, &*target_));
-  if (goal == Goal::kCutOver) return CutOver();
-  Tell("Isochron follows PostgreSQL, and is read-only. Add --cut-over to move the writes.");
-  return absl::OkStatus();
+  return RefreshMovedViews(&source_, &*target_, &*target_);
 }
 
 absl::Status DatabaseMove::Begin() {
@@ -244,11 +237,16 @@ absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
   RETURN_IF_ERROR(AskForSameVersions(&source_, &session, &statements));
   ASSIGN_OR_RETURN(const std::vector<std::string> refused, TryStatements(&session, statements));
   ASSIGN_OR_RETURN(const std::string left, ListLeftBehind(&source_, &session));
-  for (const std::string& remark : remarks) Tell(remark);
-  for (const std::string& refusal : refused) Tell("Refused: " + refusal);
-  if (!left.empty()) Tell("These cannot move: " + left + ".");
+  RETURN_IF_ERROR(KeepDefaults(&source_, &session, options_.isolation, &remarks));
+  RETURN_IF_ERROR(CompareTextOrders(&source_, &session, &remarks));
+  ASSIGN_OR_RETURN(const std::string why_waits,
+                   WhyPostgresqlMustWait(source_, session, name_, /*connects=*/false));
+  if (!why_waits.empty()) remarks.push_back(RemarkOnWaiting(why_waits));
+  for (const std::string& remark : remarks) TellOfMove(remark);
+  for (const std::string& refusal : refused) TellOfMove("Refused: " + refusal);
+  if (!left.empty()) TellOfMove("These cannot move: " + left + ".");
   const bool is_whole = refused.empty() && left.empty();
-  if (is_whole) Tell("Isochron accepts all of the roles and the schema.");
+  if (is_whole) TellOfMove("Isochron accepts all of the roles and the schema.");
   const bool stops = !is_whole && !options_.skip_refused;
   if (stops || options_.goal == Goal::kCheck) RETURN_IF_ERROR(session.Run("ROLLBACK"));
   if (stops) {
@@ -260,12 +258,7 @@ absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
                                                       "; --skip-refused moves all the rest"));
   }
   if (options_.goal == Goal::kCheck) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const std::string waiting, TakeUncheckedConstraints(&session));
-  if (!waiting.empty()) {
-    RETURN_IF_ERROR(session.Run(absl::StrCat("CREATE PUBLICATION ", WaitingConstraints(),
-                                             "; COMMENT ON PUBLICATION ", WaitingConstraints(),
-                                             " IS ", QuotedText(waiting))));
-  }
+  RETURN_IF_ERROR(PutDefinitionsAside(&session, LateDefinitions()));
   return session.Run(absl::StrCat("CREATE PUBLICATION ", name_, " FOR ALL TABLES;",
                                   SetStage(kStageFollowing + schema.fingerprint),
                                   "; ALTER DATABASE ", QuotedName(session.database()),
@@ -293,14 +286,14 @@ absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
     return absl::FailedPreconditionError(absl::StrCat(to->client().address(), " lacks ", names,
                                                       "; create them, or add --skip-refused"));
   }
-  Tell("These tables and sequences do not move: " + names + ".");
+  TellOfMove("These tables and sequences do not move: " + names + ".");
   return absl::OkStatus();
 }
 
 absl::Status DatabaseMove::Subscribe() {
   RETURN_IF_ERROR(PublishMovedTables(tables_, name_, &source_));
   RETURN_IF_ERROR(RemoveRowsOfScripts(tables_, name_, &*target_));
-  ASSIGN_OR_RETURN(const bool subscribed, IsSubscribed(&*target_));
+  ASSIGN_OR_RETURN(const bool subscribed, target_->HasSubscription(name_));
   if (subscribed) {
     RETURN_IF_ERROR(target_->Run("ALTER SUBSCRIPTION " + name_ + " SET (until_lsn = NONE)"));
     return target_->Run("ALTER SUBSCRIPTION " + name_ + " REFRESH PUBLICATION");
@@ -316,43 +309,16 @@ absl::Status DatabaseMove::Subscribe() {
                    source_.release() >= kReleaseWithFailoverSlots ? " WITH (failover)" : ""));
 }
 
-absl::Status DatabaseMove::AwaitFirstCopy() {
-  const std::string query =
-      absl::StrCat("SELECT count(*), (SELECT max(error) FROM isochron.subscriptions WHERE name = ",
-                   QuotedText(name_),
-                   ") FROM pg_subscription_rel r JOIN pg_subscription s ON s.oid = r.srsubid "
-                   "WHERE srsubstate <> 'r' AND subname = ",
-                   QuotedText(name_));
-  ProgressLine progress;
-  for (std::string told;; PauseMove(5 * kPollMilliseconds)) {
-    ASSIGN_OR_RETURN(const TextRows rows, target_->Rows(query));
-    if (rows[0][0] == "0") break;
-    if (const std::string& error = rows[0][1]; !error.empty() && error != told) {
-      progress.Erase();
-      Tell("The subscription tries again after this error: " + (told = error));
-    }
-    progress.Show("copying; tables left: " + rows[0][0]);
-  }
-  progress.Erase();
-  Tell("The rows are copied.");
-  return absl::OkStatus();
-}
-
-absl::Status DatabaseMove::AddWaitingConstraints() {
-  ASSIGN_OR_RETURN(const std::string waiting, CommentOnPublication(WaitingConstraints()));
-  if (waiting.empty()) return absl::OkStatus();
-  return target_->Run(absl::StrCat(waiting, "DROP PUBLICATION ", WaitingConstraints()));
-}
-
 // No comparison finds a write to what is copied whole. So the comment on the subscription has the
 // checksums that these tables had after their last copy.
 absl::Status DatabaseMove::CopyUnpublishedTables() {
   ASSIGN_OR_RETURN(const std::string large_object,
                    target_->Value("SELECT oid FROM pg_largeobject_metadata LIMIT 1"));
-  if (!large_object.empty()) Tell("The cut-over replaces the large objects that Isochron has.");
+  if (!large_object.empty())
+    TellOfMove("The cut-over replaces the large objects that Isochron has.");
   if (std::ranges::all_of(tables_, &MovedTable::IsPublished)) return absl::OkStatus();
   ASSIGN_OR_RETURN(Side session, target_->NewSession());
-  RETURN_IF_ERROR(session.Run("BEGIN"));
+  RETURN_IF_ERROR(session.Run("BEGIN; SET LOCAL session_replication_role = replica"));
   ASSIGN_OR_RETURN(const std::string before,
                    session.Value("SELECT obj_description(oid, 'pg_subscription') FROM "
                                  "pg_subscription WHERE subname = " +
@@ -364,7 +330,8 @@ absl::Status DatabaseMove::CopyUnpublishedTables() {
     ASSIGN_OR_RETURN(const std::string found, LineOfChecksum(table, &session));
     if (found.empty() ? absl::StrContains(before, "\n" + table.name + " ")
                       : !absl::StrContains(before, found))
-      Tell("The source's rows replace changes that were made in Isochron to " + table.name + ".");
+      TellOfMove("The source's rows replace changes that were made in Isochron to " + table.name +
+                 ".");
     RETURN_IF_ERROR(CopyWholeTable(table, &source_, &session));
     ASSIGN_OR_RETURN(const std::string copied, LineOfChecksum(table, &session));
     after += copied;
@@ -373,23 +340,13 @@ absl::Status DatabaseMove::CopyUnpublishedTables() {
                                   QuotedText(after), "; COMMIT"));
 }
 
-absl::Status DatabaseMove::AwaitPosition(Side* from, const std::string& lsn, int polls_max) {
-  const std::string query = absl::StrCat(
-      "SELECT pg_wal_lsn_diff(", QuotedText(lsn),
-      ", confirmed_flush_lsn) FROM pg_replication_slots WHERE slot_name = ", QuotedText(name_));
-  ProgressLine progress;
-  std::string before;
-  for (int polls = 0; polls < polls_max; ++polls) {
-    ASSIGN_OR_RETURN(const std::string behind, from->Value(query));
-    if (behind.empty()) return absl::FailedPreconditionError("the slot " + name_ + " is gone");
-    if (behind == "0" || behind.starts_with('-')) return absl::OkStatus();
-    if (polls_max == kPollsWithoutProgressMax && behind != std::exchange(before, behind)) polls = 0;
-    progress.Show("catching up");
-    PauseMove(kPollMilliseconds);
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the subscription ", name_, " does not catch up; ",
-      from == &source_ ? "isochron.subscriptions" : "PostgreSQL's log", " may say why"));
+absl::Status DatabaseMove::CheckFollower() {
+  if (stage_ != kStageWaiting)
+    RETURN_IF_ERROR(Follower(stage_ == kStageWayBack ? &source_ : &*target_).AwaitPresent());
+  TellOfMove(stage_ == kStageWaiting ? "PostgreSQL waits, and --go-back copies the changed tables."
+             : stage_ == kStageWayBack ? "PostgreSQL follows Isochron, and has caught up."
+                                       : "Isochron follows PostgreSQL, and has caught up.");
+  return absl::OkStatus();
 }
 
 // A new slot has a snapshot of exactly the commits before its position. The subscription waits at
@@ -405,9 +362,9 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
     ASSIGN_OR_RETURN(const std::string session, source_.Value("SELECT floor(random() * 1e9)"));
     ASSIGN_OR_RETURN(const TextRows slot,
                      theirs.Rows(absl::StrCat("CREATE_REPLICATION_SLOT ", name_, "_", session,
-                                              " TEMPORARY LOGICAL pgoutput (SNAPSHOT 'use')")));
+                                              " TEMPORARY LOGICAL pgoutput USE_SNAPSHOT")));
     RETURN_IF_ERROR(hold_at(QuotedText(slot.at(0).at(1))));
-    RETURN_IF_ERROR(AwaitPosition(&source_, slot[0][1], kPollsWithoutProgressMax));
+    RETURN_IF_ERROR(Follower(&*target_).AwaitPosition(slot[0][1]));
     return SnapshotOfSide(*target_, tables_);
   };
   absl::StatusOr<Side> ours = take_both();
@@ -417,26 +374,10 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
   std::vector<MovedTable> published = tables_;
   std::erase_if(published, [](const MovedTable& table) { return !table.IsPublished(); });
   ASSIGN_OR_RETURN(const std::string verdict, CompareTables(published, &theirs, &*ours));
-  Tell(verdict);
+  TellOfMove(verdict);
   if (published.size() < tables_.size())
-    Tell("The tables that are copied whole are compared only at the cut-over.");
+    TellOfMove("The tables that are copied whole are compared only at the cut-over.");
   return absl::OkStatus();
-}
-
-std::string DatabaseMove::CreateWayBack(const char* options) const {
-  return absl::StrCat(
-      "CREATE SUBSCRIPTION ", name_, " CONNECTION ", QuotedText(target_->ConnectionString()),
-      " PUBLICATION ", name_, " WITH (copy_data = false", options,
-      source_.release() >= kReleaseThatAppliesAsOwner ? ", run_as_owner = true" : "", ");");
-}
-
-// Tries the way back before the writes stop, because a later failure leaves both sides read-only.
-absl::Status DatabaseMove::CheckWayBack() {
-  ASSIGN_OR_RETURN(Side session, source_.NewSession());
-  absl::Status tried = session.Run("BEGIN;" + CreateWayBack(", create_slot = false") + "ROLLBACK");
-  if (tried.ok()) return tried;
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the writes have not moved, because PostgreSQL cannot follow Isochron: ", tried.message()));
 }
 
 absl::Status DatabaseMove::CutOver() {
@@ -446,7 +387,9 @@ absl::Status DatabaseMove::CutOver() {
         "the source's schema has changed since it was copied; make the same changes in Isochron, "
         "and add --accept-schema-changes");
   }
-  if (options_.way_back) RETURN_IF_ERROR(CheckWayBack());
+  // A later failure of the way back would leave both sides read-only.
+  if (options_.way_back)
+    RETURN_IF_ERROR(WhyPostgresqlMustWait(source_, *target_, name_, /*connects=*/true).status());
   RETURN_IF_ERROR(HandOver(&source_, &*target_, kStageCuttingOver));
   return OpenIsochron();
 }
@@ -454,6 +397,12 @@ absl::Status DatabaseMove::CutOver() {
 absl::Status DatabaseMove::GoBack() {
   RETURN_IF_ERROR(ResumeWrites(&*target_));  // An interrupted command may have left half a guard.
   RETURN_IF_ERROR(ChooseTables(&*target_, &source_));
+  if (options_.copies_back || stage_ == kStageWaiting) {
+    RETURN_IF_ERROR(target_->Run(SetStage(stage_ = kStageWaiting)));
+    RETURN_IF_ERROR(DropFollowing(&source_, &*target_, name_));
+    RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
+    return End();
+  }
   ASSIGN_OR_RETURN(
       const std::string unknown,
       source_.Value(absl::StrCat(
@@ -464,7 +413,7 @@ absl::Status DatabaseMove::GoBack() {
   if (unknown == "t") {
     return absl::FailedPreconditionError(
         absl::StrCat("PostgreSQL does not follow all tables; run ALTER SUBSCRIPTION ", name_,
-                     " REFRESH PUBLICATION there, and wait for the copy"));
+                     " REFRESH PUBLICATION there and wait for the copy, or add --copy"));
   }
   RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_, &*target_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
@@ -474,14 +423,13 @@ absl::Status DatabaseMove::GoBack() {
 absl::Status DatabaseMove::HandOver(Side* from, Side* to, const char* stage) {
   RETURN_IF_ERROR(CheckWritesCanStop(from));
   // The other side first comes close, so that the writes stop only briefly.
-  ASSIGN_OR_RETURN(const std::string recent, from->Value("SELECT pg_current_wal_lsn()"));
-  RETURN_IF_ERROR(AwaitPosition(from, recent, kPollsWithoutProgressMax));
-  Tell("Stopping the writes.");
+  if (stage_ != kStageWaiting) RETURN_IF_ERROR(Follower(to).AwaitPresent());
+  TellOfMove("Stopping the writes.");
   if (const absl::Status drained = Drain(from, to); !drained.ok()) {
     last_from_.reset();
     const absl::Status resumed = ResumeWrites(from);
-    Tell(resumed.ok() ? "The writes may go on where they were."
-                      : "The writes may stay stopped until this command runs again.");
+    TellOfMove(resumed.ok() ? "The writes may go on where they were."
+                            : "The writes may stay stopped until this command runs again.");
     return drained;
   }
   stage_ = stage;
@@ -494,12 +442,17 @@ absl::Status DatabaseMove::Drain(Side* from, Side* to) {
   ASSIGN_OR_RETURN(const std::vector<std::string> outline, OutlineOfSide(from));
   if (outline != outline_)
     return absl::FailedPreconditionError("the schema has changed meanwhile; run the command again");
-  // This commit comes after all others, and flushes those that were asynchronous.
-  RETURN_IF_ERROR(
-      from->Run("SET LOCAL synchronous_commit = on; "
-                "SELECT pg_logical_emit_message(true, 'isochron migrate', '')"));
-  ASSIGN_OR_RETURN(const std::string last, from->Value("SELECT pg_current_wal_lsn()"));
-  RETURN_IF_ERROR(AwaitPosition(from, last, kPollsWithoutWritesMax));
+  if (stage_ == kStageWaiting) {
+    ASSIGN_OR_RETURN(const size_t copied, CopyChangedTables(tables_, from, *to));
+    TellOfMove(absl::StrCat("PostgreSQL has got the changed tables: ", copied, "."));
+    RETURN_IF_ERROR(RefreshMovedViews(from, to, from));
+  } else {
+    // This commit comes after all others, and flushes those that were asynchronous.
+    RETURN_IF_ERROR(
+        from->Run("SET LOCAL synchronous_commit = on; "
+                  "SELECT pg_logical_emit_message(true, 'isochron migrate', '')"));
+    RETURN_IF_ERROR(Follower(to).AwaitPresent(/*writes_wait=*/true));
+  }
   if (from == &source_) RETURN_IF_ERROR(CopyUnpublishedTables());
   RETURN_IF_ERROR(CopyKeepingLateWrites(from, to));
   ASSIGN_OR_RETURN(last_from_, SnapshotOfSide(*from, tables_));
@@ -518,37 +471,42 @@ absl::Status DatabaseMove::FinishCutOver() {
 }
 
 absl::Status DatabaseMove::OpenIsochron() {
-  RETURN_IF_ERROR(target_->Run("DROP SUBSCRIPTION IF EXISTS " + name_));
+  RETURN_IF_ERROR(DropFollowing(&*target_, &source_, name_));
   RETURN_IF_ERROR(source_.Run("DROP PUBLICATION IF EXISTS " + name_));
-  ASSIGN_OR_RETURN(const bool subscribed, IsSubscribed(&source_));
-  if (options_.way_back && !subscribed) {
+  ASSIGN_OR_RETURN(bool follows, source_.HasSubscription(name_));
+  std::string why_waits;
+  if (options_.way_back && !follows) {
+    ASSIGN_OR_RETURN(why_waits, WhyPostgresqlMustWait(source_, *target_, name_, /*connects=*/true));
+    follows = why_waits.empty();
     RETURN_IF_ERROR(
         target_->Run("SELECT pg_drop_replication_slot(slot_name) FROM "
                      "pg_replication_slots WHERE slot_name = " +
                      QuotedText(name_)));
-    RETURN_IF_ERROR(source_.Run(CreateWayBack("")));
+    if (follows) RETURN_IF_ERROR(source_.Run(WayBackStatement(source_, *target_, name_)));
   }
-  const bool way_back = options_.way_back || subscribed;
   finished_ = true;
-  RETURN_IF_ERROR(
-      target_->SetWritable(true, way_back ? SetStage(kStageWayBack) : "DROP PUBLICATION " + name_));
-  Tell(absl::StrCat("Isochron takes the writes now. PostgreSQL is read-only",
-                    way_back ? ", and follows." : "."));
+  RETURN_IF_ERROR(target_->SetWritable(true, follows             ? SetStage(kStageWayBack)
+                                             : options_.way_back ? SetStage(kStageWaiting)
+                                                                 : "DROP PUBLICATION " + name_));
+  TellOfMove(absl::StrCat("Isochron takes the writes now. PostgreSQL is read-only",
+                          follows ? ", and follows." : "."));
+  if (!why_waits.empty()) TellOfMove(RemarkOnWaiting(why_waits));
   return absl::OkStatus();
 }
 
 absl::Status DatabaseMove::End() {
-  const bool stays_in_isochron = stage_ == kStageWayBack;
-  RETURN_IF_ERROR(target_->Run("DROP SUBSCRIPTION IF EXISTS " + name_));
-  RETURN_IF_ERROR(source_.Run("DROP SUBSCRIPTION IF EXISTS " + name_));
+  const bool stays_in_isochron = HasWayBack();
+  RETURN_IF_ERROR(DropFollowing(&*target_, &source_, name_));
+  RETURN_IF_ERROR(DropFollowing(&source_, &*target_, name_));
   RETURN_IF_ERROR(source_.Run("DROP PUBLICATION IF EXISTS " + name_));
   // A command that was killed may have stopped the writes to the side that keeps them.
   RETURN_IF_ERROR(ResumeWrites(stays_in_isochron ? &*target_ : &source_));
   finished_ = true;
   RETURN_IF_ERROR(
-      target_->Run(absl::StrCat("DROP PUBLICATION IF EXISTS ", name_, ", ", WaitingConstraints())));
-  Tell(stays_in_isochron ? "Isochron takes the writes. PostgreSQL no longer follows."
-                         : "PostgreSQL takes the writes. The copy in Isochron stays, read-only.");
+      target_->Run(absl::StrCat("DROP PUBLICATION IF EXISTS ", name_, ", ", LateDefinitions())));
+  TellOfMove(stays_in_isochron
+                 ? "Isochron takes the writes. PostgreSQL no longer follows."
+                 : "PostgreSQL takes the writes. The copy in Isochron stays, read-only.");
   return absl::OkStatus();
 }
 
@@ -559,16 +517,16 @@ absl::Status DatabaseMove::CompareLastSnapshots() {
     return absl::FailedPreconditionError(absl::StrCat(
         "the writes have moved, but the last comparison failed: ", verdict.status().message()));
   }
-  Tell(*verdict);
+  TellOfMove(*verdict);
   // The writes have moved, and these differences may be intended. So they are only remarks.
   for (const auto report : {ReportLeftBehind, ReportOtherDefinitions, ReportOtherViewRows}) {
     const absl::StatusOr<std::string> remark = report(&*last_from_, &*last_to_);
     if (!remark.ok()) {
-      Tell(
+      TellOfMove(
           absl::StrCat("Not all definitions and views were compared: ", remark.status().message()));
       break;
     }
-    if (!remark->empty()) Tell(*remark);
+    if (!remark->empty()) TellOfMove(*remark);
   }
   return absl::OkStatus();
 }
@@ -580,12 +538,13 @@ absl::Status MoveDatabase(Side* source, Side* cluster, const MoveOptions& option
   DatabaseMove move(source, cluster, options);
   absl::Status advanced = move.Advance();
   for (int tries = 1; IsWorthAnotherTry(advanced) && tries < kTriesMax; ++tries) {
-    Tell(absl::StrCat("Trying again after this error: ", advanced.message()));
+    TellOfMove(absl::StrCat("Trying again after this error: ", advanced.message()));
     PauseMove(1000);
     advanced = move.Advance();
   }
   if (!advanced.ok() && move.IsBetweenSides())
-    Tell("Both sides may be read-only. Run the command again, or with --end for no way back.");
+    TellOfMove(
+        "Both sides may be read-only. Run the command again, or with --end for no way back.");
   RETURN_IF_ERROR(advanced);
   return move.CompareLastSnapshots();
 }

@@ -24,6 +24,8 @@ struct MoveOptions {
   bool way_back = false;               // PostgreSQL follows Isochron after the cut-over.
   bool skip_refused = false;           // The move goes on without the objects that are refused.
   bool accept_schema_changes = false;  // The user has repeated the source's changes in Isochron.
+  bool copies_back = false;            // PostgreSQL gets copies of tables, and need not catch up.
+  std::string isolation;               // If it is empty, the database keeps the source's level.
 };
 
 // Works towards the goal, and prints the steps to standard output. `source` is the database in

@@ -58,6 +58,8 @@ class DumpAdapter {
     DumpedStatement statement(text);
     if (statement.StartsWith("SET transaction_timeout = 0;")) {
       text->clear();
+    } else if (statement.StartsWith("CREATE DATABASE ")) {
+      AdaptDatabase(&statement);
     } else if (statement.StartsWith("CREATE TABLE ") ||
                statement.StartsWith("CREATE UNLOGGED TABLE ")) {
       StoreVirtualColumns(&statement);
@@ -77,6 +79,27 @@ class DumpAdapter {
     if (std::ranges::count(remarks_, sentence) == 0) remarks_.push_back(sentence);
   }
 
+  // Isochron has only UTF8. PostgreSQL 17 has locales of its own, all of which sort by code points.
+  void AdaptDatabase(DumpedStatement* statement) {
+    constexpr std::string_view kEncoding = " ENCODING = ";
+    if (const size_t at = statement->Find(kEncoding); at != kNotInDump) {
+      const size_t begin = at + kEncoding.size();
+      const size_t end = std::min(statement->Find(" ", begin), statement->size() - 1);
+      const std::string encoding = statement->Between(begin + 1, end - 1);
+      statement->Replace(begin, end, "'UTF8'");
+      if (encoding != "UTF8") {
+        Remark("Texts move from " + encoding +
+               " to UTF8, which all clients must use. That changes octet_length() and md5() of "
+               "those that are not ASCII.");
+      }
+    }
+    const size_t builtin = statement->Find(" LOCALE_PROVIDER = builtin");
+    if (builtin == kNotInDump) return;
+    const size_t end = statement->size() - 1;
+    const bool is_c = statement->Between(builtin, end).ends_with(" BUILTIN_LOCALE = 'C'");
+    statement->Replace(builtin, end, is_c ? " LOCALE = 'C'" : " LOCALE = 'C.UTF-8'");
+  }
+
   // The expression of a generated column is immutable, so its stored value is the same.
   void StoreVirtualColumns(DumpedStatement* statement) {
     constexpr std::string_view kGenerated = " GENERATED ALWAYS AS (";
@@ -92,6 +115,18 @@ class DumpAdapter {
   // PostgreSQL 16 has the options INHERIT and SET on each membership. In Isochron a member may
   // always SET ROLE, and its own attribute INHERIT holds for all of its memberships.
   void AdaptMembership(DumpedStatement* statement) {
+    const std::string role = statement->Between(0, statement->Find(" TO "));
+    for (const std::string newer : {"pg_create_subscription", "pg_maintain",
+                                    "pg_signal_autovacuum_worker", "pg_use_reserved_connections"}) {
+      if (role != "GRANT \"" + newer + "\"") continue;
+      Remark("Isochron has no role " + newer + ", so its members lose those rights.");
+      return statement->Replace(0, statement->size(), "");
+    }
+    // A role gets such a membership in each role that it creates.
+    if (statement->Find(" WITH ADMIN OPTION, INHERIT FALSE, SET FALSE") != kNotInDump) {
+      Remark("Memberships that only let a role administer another one do not move.");
+      return statement->Replace(0, statement->size(), "");
+    }
     const size_t with = statement->Find(" WITH ");
     if (with == kNotInDump || statement->Find("INHERIT ", with) == kNotInDump) return;
     const size_t end = std::min(statement->Find(" GRANTED BY "), statement->size() - 1);

@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "cli/migrate/dump_dialect.h"
 #include "cli/shell/statement_splitter.h"
+#include "cli/shell/user_programs.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/error.h"
 
@@ -21,30 +21,43 @@ namespace cli {
 
 namespace {
 
-// Splits a dump into statements for Isochron. It leaves out psql's commands, which only connect to
-// the database and guard psql itself.
 std::vector<std::string> StatementsOfDump(const std::string& dump,
                                           std::vector<std::string>* remarks) {
-  using Found = StatementSplitter::Found;
-  std::vector<std::string> statements;
-  StatementSplitter splitter;
-  for (const absl::string_view line : absl::StrSplit(dump, '\n')) {
-    splitter.Feed(std::string(line));
-    while (splitter.Next(nullptr) == Found::kStatement)
-      statements.emplace_back(absl::StripAsciiWhitespace(splitter.Take()));
-  }
+  std::vector<std::string> statements = SplitStatements(dump);
   AdaptDump(&statements, remarks);
   return statements;
 }
 
-// Returns the start of a statement, which names its object. It ends before a role's password.
+// Until PostgreSQL 14, everybody may create objects in the schema public, and so no dump says so.
+constexpr char kOpenPublicSchema[] = R"(
+  SELECT 'GRANT CREATE ON SCHEMA public TO PUBLIC;' FROM pg_namespace
+  WHERE nspname = 'public' AND has_schema_privilege('public', oid, 'CREATE')
+  AND current_setting('server_version_num')::int < 150000)";
+
+}  // namespace
+
+std::vector<std::string> SplitStatements(const std::string& text) {
+  using Found = StatementSplitter::Found;
+  std::vector<std::string> statements;
+  StatementSplitter splitter;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    splitter.Feed(std::string(line));
+    while (splitter.Next(nullptr) == Found::kStatement)
+      statements.emplace_back(absl::StripAsciiWhitespace(splitter.Take()));
+  }
+  return statements;
+}
+
 std::string HeadOfStatement(const std::string& statement) {
   constexpr size_t kBytesMax = 100;
   const size_t end = std::min({statement.find('\n'), statement.find(" PASSWORD "), kBytesMax});
   return statement.substr(0, end) + (end < statement.size() ? " ..." : "");
 }
 
-}  // namespace
+absl::Status Explained(absl::Status status, const std::string& step) {
+  if (status.ok() || IsWorthAnotherTry(status)) return status;
+  return absl::FailedPreconditionError(absl::StrCat(step, ": ", status.message()));
+}
 
 bool IsWorthAnotherTry(const absl::Status& error) {
   constexpr std::array<const char*, 7> kStates = {"08001", "08006", "40001", "40003",
@@ -72,6 +85,8 @@ absl::StatusOr<DumpedSchema> DumpSchema(Side* source) {
     if (!of_a_move) lasting += statement;
     schema.statements.push_back(std::move(statement));
   }
+  ASSIGN_OR_RETURN(const std::string open_schema, source->Value(kOpenPublicSchema));
+  if (!open_schema.empty()) schema.statements.push_back(open_schema);
   ASSIGN_OR_RETURN(schema.fingerprint,
                    source->Value(absl::StrCat("SELECT encode(sha256(convert_to(",
                                               QuotedText(lasting), ", 'UTF8')), 'hex')")));
@@ -82,11 +97,15 @@ absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
                                                    std::vector<std::string>* remarks) {
   ASSIGN_OR_RETURN(const std::string reads_passwords,
                    source->Value("SELECT has_table_privilege('pg_authid', 'SELECT')"));
-  if (reads_passwords != "t")
-    remarks->push_back("The roles get no passwords: only a superuser of the source can read them.");
+  if (reads_passwords != "t") {
+    remarks->emplace_back(
+        "The roles get no passwords: only a superuser of the source can read them. Set them in "
+        "Isochron with ALTER ROLE before the cut-over.");
+  }
   ASSIGN_OR_RETURN(
       const std::string dump,
-      source->Dump(absl::StrCat("pg_dumpall --roles-only --quote-all-identifiers",
+      source->Dump(absl::StrCat("pg_dumpall --roles-only --quote-all-identifiers --database=",
+                                QuotedForShell(source->database()),
                                 reads_passwords == "t" ? "" : " --no-role-passwords")));
   ASSIGN_OR_RETURN(const TextRows existing, target->Rows("SELECT rolname FROM pg_roles"));
   std::set<std::string> kept;
@@ -108,42 +127,23 @@ absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
   return statements;
 }
 
+absl::StatusOr<std::string> TryStatement(Side* side, const std::string& statement) {
+  RETURN_IF_ERROR(side->Run("SAVEPOINT one"));
+  const absl::Status tried = side->Run(statement);
+  if (IsWorthAnotherTry(tried) || SqlClient::interrupted()) RETURN_IF_ERROR(tried);
+  RETURN_IF_ERROR(side->Run(tried.ok() ? "RELEASE one" : "ROLLBACK TO one; RELEASE one"));
+  return std::string(tried.message());
+}
+
 absl::StatusOr<std::vector<std::string>> TryStatements(Side* target,
                                                        const std::vector<std::string>& statements) {
   std::vector<std::string> refused;
   RETURN_IF_ERROR(target->Run("BEGIN"));
   for (const std::string& statement : statements) {
-    RETURN_IF_ERROR(target->Run("SAVEPOINT one"));
-    const absl::Status tried = target->Run(statement);
-    if (IsWorthAnotherTry(tried) || SqlClient::interrupted()) RETURN_IF_ERROR(tried);
-    if (!tried.ok()) {
-      refused.push_back(absl::StrCat(HeadOfStatement(statement), "\n    ", tried.message()));
-      RETURN_IF_ERROR(target->Run("ROLLBACK TO one"));
-    }
-    RETURN_IF_ERROR(target->Run("RELEASE one"));
+    ASSIGN_OR_RETURN(const std::string error, TryStatement(target, statement));
+    if (!error.empty()) refused.push_back(HeadOfStatement(statement) + "\n    " + error);
   }
   return refused;
-}
-
-absl::StatusOr<std::string> TakeUncheckedConstraints(Side* target) {
-  ASSIGN_OR_RETURN(const TextRows constraints, target->Rows(R"(
-      SELECT CASE conrelid WHEN 0 THEN 'DOMAIN ' || contypid::regtype::text
-             ELSE 'TABLE ' || conrelid::regclass::text END,
-             quote_ident(conname), pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint')
-      FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND coninhcount = 0)"));
-  std::string additions;
-  for (const std::vector<std::string>& row : constraints) {
-    const std::string& owner = row[0];
-    RETURN_IF_ERROR(target->Run(absl::StrCat("ALTER ", owner, " DROP CONSTRAINT ", row[1])));
-    absl::StrAppend(&additions, "ALTER ", owner, " ADD CONSTRAINT ", row[1], " ", row[2], ";");
-    if (row[3].empty()) continue;
-    absl::StrAppend(&additions, "COMMENT ON CONSTRAINT ", row[1], " ON ",
-                    absl::StripPrefix(owner, "TABLE "), " IS ", QuotedText(row[3]), ";");
-  }
-  if (constraints.empty()) return additions;
-  // A child that also declares its parent's check has kept it. Only now can that be dropped.
-  ASSIGN_OR_RETURN(const std::string of_children, TakeUncheckedConstraints(target));
-  return additions + of_children;
 }
 
 }  // namespace cli

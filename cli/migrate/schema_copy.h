@@ -30,11 +30,16 @@ absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
 // Returns a description of each of those. Only a lost connection or a conflict is an error.
 absl::StatusOr<std::vector<std::string>> TryStatements(Side* target,
                                                        const std::vector<std::string>& statements);
+// The same for one statement in an open block. Returns its error's message, or "" if it succeeds.
+absl::StatusOr<std::string> TryStatement(Side* side, const std::string& statement);
 
-// Drops the CHECK constraints that are NOT VALID, because old rows may break them and could not be
-// copied. Returns the statements that add them again.
-absl::StatusOr<std::string> TakeUncheckedConstraints(Side* target);
+// Leaves out psql's commands, which in a dump only connect to the database and guard psql itself.
+std::vector<std::string> SplitStatements(const std::string& text);
+// Returns the start of a statement, which names its object. It ends before a role's password.
+std::string HeadOfStatement(const std::string& statement);
 
+// Puts the name of the step before the message of an error that is not worth another try.
+absl::Status Explained(absl::Status status, const std::string& step);
 // Returns whether a step with this error may succeed when it runs again, as after a node's loss.
 bool IsWorthAnotherTry(const absl::Status& error);
 

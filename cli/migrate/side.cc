@@ -2,10 +2,15 @@
 
 #include <charconv>
 #include <chrono>
+#include <cstdio>
 #include <optional>
+#include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "cli/common/printable.h"
 #include "cli/shell/user_programs.h"
 #include "runtime/base/status_macros.h"
 
@@ -37,8 +42,17 @@ void PauseMove(int milliseconds) {
   std::this_thread::sleep_for(std::chrono::milliseconds(milliseconds));
 }
 
+void TellOfMove(const std::string& text) {
+  absl::PrintF("%s\n", Printable(text));
+  std::fflush(stdout);
+}
+
 absl::StatusOr<Side> Side::Connect(const std::vector<SqlTarget>& targets) {
   ASSIGN_OR_RETURN(Options options, OptionsOfTarget(targets.front()));
+  // An address with several hosts names a server and its standbys, one of which may replace it.
+  if (const auto hosts = options.find("host");
+      hosts != options.end() && hosts->second.find(',') != std::string::npos)
+    options.try_emplace("target_session_attrs", "primary");
   for (size_t i = 1; i < targets.size(); ++i) {
     ASSIGN_OR_RETURN(Options other, OptionsOfTarget(targets[i]));
     for (const char* const part : {"host", "port"}) options[part] += "," + other[part];
@@ -95,12 +109,36 @@ absl::StatusOr<std::string> Side::Value(const std::string& text) {
   return rows.empty() ? "" : rows.front().at(0);
 }
 
-absl::StatusOr<Side::MoneyFormat> Side::OtherMoneyFormat() const {
+absl::StatusOr<std::vector<std::string>> Side::Column(const std::string& text) {
+  ASSIGN_OR_RETURN(TextRows rows, Rows(text));
+  std::vector<std::string> values;
+  values.reserve(rows.size());
+  for (std::vector<std::string>& row : rows) values.push_back(std::move(row.at(0)));
+  return values;
+}
+
+absl::StatusOr<std::string> Side::CommentOnPublication(const std::string& name) {
+  return Value(
+      "SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = " +
+      QuotedText(name));
+}
+
+absl::StatusOr<bool> Side::HasSubscription(const std::string& name) {
+  ASSIGN_OR_RETURN(const std::string found,
+                   Value("SELECT true FROM pg_subscription WHERE subname = " + QuotedText(name)));
+  return !found.empty();
+}
+
+absl::StatusOr<Side> Side::NewUsualSession() const {
   Options usual = options_;
   usual["application_name"] = kMoveApplication;
   ASSIGN_OR_RETURN(std::unique_ptr<SqlClient> client,
                    SqlClient::Connect(SqlTarget{.address = TextOfOptions(usual)}));
-  Side session(std::move(usual), std::move(client));
+  return Side(std::move(usual), std::move(client));
+}
+
+absl::StatusOr<Side::MoneyFormat> Side::OtherMoneyFormat() const {
+  ASSIGN_OR_RETURN(Side session, NewUsualSession());
   ASSIGN_OR_RETURN(const TextRows rows, session.Rows(R"(
       SELECT amount, pg_catalog.scale(amount::numeric)
       FROM CAST(-1234.5 AS pg_catalog.money) amount)"));
@@ -131,17 +169,36 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
                                             : " SET default_transaction_read_only = on;",
                                    also)));
   ASSIGN_OR_RETURN(const std::string changed, Value("SELECT clock_timestamp()"));
-  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds.
-  const std::string end_sessions = absl::StrCat(
-      "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() "
-      "AND backend_type = 'client backend' AND application_name !~ '^isochron_migrate_' "
-      "AND application_name <> ",
-      QuotedText(kMoveApplication), " AND backend_start < ", QuotedText(changed));
+  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds. A
+  // role that is no superuser may not see the kind and the start of other roles' sessions.
+  const std::string list_sessions =
+      absl::StrCat(R"(
+      SELECT pid, usename, current_setting('is_superuser') = 'on' OR NOT rolsuper AND (
+        pg_has_role(usename, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))
+      FROM pg_stat_activity LEFT JOIN pg_roles ON rolname = usename
+      WHERE datname = current_database() AND application_name !~ '^isochron_migrate_'
+      AND coalesce(backend_type = 'client backend', usename IS NOT NULL) AND application_name <> )",
+                   QuotedText(kMoveApplication), " AND coalesce(backend_start < ",
+                   QuotedText(changed), ", true)");
   constexpr int kRoundsMax = 100;
-  // A session that is just starting is not listed yet, so one empty list is not enough.
+  std::set<std::string> old;
+  std::set<std::string> spared;
   for (int round = 0; round < kRoundsMax; ++round) {
-    ASSIGN_OR_RETURN(const TextRows ended, Rows(end_sessions));
-    if (ended.empty() && round > 0) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const TextRows sessions, Rows(list_sessions));
+    std::string ends;
+    for (const std::vector<std::string>& session : sessions) {
+      // A session that is just starting is not listed yet, so one list is not enough.
+      if (round < 2 && session[2] == "t") old.insert(session[0]);
+      if (round < 2 && session[2] != "t") spared.insert(session[1]);
+      if (old.contains(session[0])) ends += "SELECT pg_terminate_backend(" + session[0] + ");";
+    }
+    if (ends.empty() && round > 0) {
+      if (spared.empty()) return absl::OkStatus();
+      TellOfMove(absl::StrCat("This role may not end the sessions of ", absl::StrJoin(spared, ", "),
+                              ". Let them connect again."));
+      return absl::OkStatus();
+    }
+    if (!ends.empty()) RETURN_IF_ERROR(Run(ends));
     PauseMove(100);
   }
   return absl::FailedPreconditionError(

@@ -27,6 +27,8 @@ class Side {
   static absl::StatusOr<Side> Connect(const std::vector<SqlTarget>& targets);
   // Opens another session, by default in the same database.
   absl::StatusOr<Side> NewSession(const std::string& database = "", bool replication = false) const;
+  // Opens a session with the settings that the user's other sessions have.
+  absl::StatusOr<Side> NewUsualSession() const;
 
   SqlClient& client() { return *client_; }
   std::string database() const { return client_->database(); }
@@ -40,6 +42,11 @@ class Side {
   absl::StatusOr<TextRows> Rows(const std::string& text);
   // Returns the first value, or "" if there is no row.
   absl::StatusOr<std::string> Value(const std::string& text);
+  // Returns the first value of each row.
+  absl::StatusOr<std::vector<std::string>> Column(const std::string& text);
+  // Returns "" if there is no comment, or no such publication.
+  absl::StatusOr<std::string> CommentOnPublication(const std::string& name);
+  absl::StatusOr<bool> HasSubscription(const std::string& name);
 
   // How the user's other sessions write money, by their lc_monetary.
   struct MoneyFormat {
@@ -52,7 +59,8 @@ class Side {
   absl::StatusOr<std::string> Dump(const std::string& command);
 
   // Sets the database's default, runs `also` in the same transaction, and then ends the sessions
-  // of all other programs, because those keep the old default.
+  // of all other programs, because those keep the old default. It names those that its role may not
+  // end.
   absl::Status SetWritable(bool writable, const std::string& also = "");
 
  private:
@@ -68,6 +76,8 @@ class Side {
 
 // Sleeps between two polls or tries.
 void PauseMove(int milliseconds);
+// Prints a line for the user.
+void TellOfMove(const std::string& text);
 
 }  // namespace cli
 

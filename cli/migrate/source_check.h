@@ -11,7 +11,8 @@
 namespace cli {
 
 // Only reads the source. `remarks` gets a sentence for each thing that moves in an unusual way, or
-// not at all. With `only_checks`, a wrong wal_level is a remark too, and no error.
+// not at all. With `only_checks`, a wrong wal_level is a remark too, and no error. What would
+// certainly make the move fail is printed, and is an error.
 absl::Status CheckSource(Side* source, bool only_checks, std::vector<std::string>* remarks);
 
 }  // namespace cli

@@ -134,6 +134,7 @@ absl::StatusOr<std::string> GuardSchema(Side* side, const std::string& applicati
   ASSIGN_OR_RETURN(const std::string functions, side->Value(R"(
       SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc
       WHERE pronamespace = 'pg_catalog'::regnamespace AND version() !~ 'Isochron'
+      AND current_setting('is_superuser') = 'on'
       AND proname ~ '^(lo_(create?|from_bytea|put|truncate(64)?|unlink)|lowrite|nextval|setval)$'
       AND has_function_privilege('public', oid, 'EXECUTE'))"));
   ASSIGN_OR_RETURN(

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Iterator, NamedTuple
+from typing import Callable, Iterator, NamedTuple
 
 import psycopg2
 
@@ -106,12 +106,45 @@ def postgresql(*flags: str) -> Iterator[Database]:
             [f"{POSTGRESQL}/initdb", "-N", "-Upostgres", "-Atrust", "--locale=C.UTF-8", "data"],
             user=user, cwd=folder, stdout=subprocess.DEVNULL, check=True,
         )
-        port = free_port()
-        address = ["-h", "127.0.0.1", "-p", str(port)]
-        command = [f"{POSTGRESQL}/postgres", "-D", "data", "-F", "-k", "", *address, *flags]
-        with subprocess.Popen(command, user=user, cwd=folder, stderr=subprocess.DEVNULL) as server:
-            try:
-                until("PostgreSQL", lambda: subprocess.call(["pg_isready", "-q", *address]) == 0)
-                yield Database(port)
-            finally:
-                server.send_signal(signal.SIGINT)
+        with serving(folder, free_port(), *flags) as server:
+            yield server
+
+
+@contextlib.contextmanager
+def serving(folder: str, port: int, *flags: str) -> Iterator[Database]:
+    """Runs PostgreSQL on the folder's `data`, as its owner."""
+    user = "postgres" if os.geteuid() == 0 else None
+    address = ["-h", "127.0.0.1", "-p", str(port)]
+    command = [f"{POSTGRESQL}/postgres", "-D", "data", "-F", "-k", "", *address, *flags]
+    with subprocess.Popen(command, user=user, cwd=folder, stderr=subprocess.DEVNULL) as server:
+        try:
+            until("PostgreSQL", lambda: subprocess.call(["pg_isready", "-q", *address]) == 0)
+            yield Database(port)
+        finally:
+            server.send_signal(signal.SIGINT)
+
+
+@contextlib.contextmanager
+def standby(primary: Database, port: int) -> Iterator[tuple[Database, Callable[[], None]]]:
+    """Yields a standby of PostgreSQL, and a function that stops the primary and promotes it.
+
+    The standby gets copies of the logical slots, as it does under Patroni.
+    """
+    user = "postgres" if os.geteuid() == 0 else None
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:
+        if user:
+            shutil.chown(folder, user)
+        subprocess.run([f"{POSTGRESQL}/pg_basebackup", "-NR", "-cfast", "-Ddata"], user=user,
+                       cwd=folder, env=primary.environment(), check=True)
+        flags = ["--wal_level=logical", "--wal_keep_size=1GB"]
+        running.enter_context(serving(folder, port, *flags))
+
+        def promote() -> None:
+            [data] = primary.lines("SHOW data_directory")
+            subprocess.run([f"{POSTGRESQL}/pg_ctl", "stop", "-s", "-D", data], user=user,
+                           cwd=folder, check=True)
+            running.close()
+            subprocess.run(["cp", "-a", f"{data}/pg_replslot", f"{folder}/data"], check=True)
+            running.enter_context(serving(folder, port, *flags)).psql("SELECT pg_promote()")
+
+        yield Database(port, primary.name), promote

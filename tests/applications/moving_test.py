@@ -12,6 +12,7 @@ import sys
 import tempfile
 import textwrap
 import threading
+import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -19,7 +20,7 @@ from unittest import mock
 import psycopg2
 
 import databases
-from node_process import Node, start_cluster, until
+from node_process import Node, free_port, start_cluster, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
 PAGE = (Path(__file__).resolve().parents[2] / "docs/develop/moving.md").read_text(encoding="utf-8")
@@ -611,6 +612,171 @@ class Guard(Case):
         renamed = databases.Database(self.source.port, "old_shop")
         renamed.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
         renamed.psql("INSERT INTO t VALUES (1); CREATE TABLE fresh AS TABLE own.part")
+
+
+class Defaults(Case):
+    def test_the_database_keeps_its_level_its_defaults_and_its_indexes(self):
+        self.start(1, of_source=["--timezone=Asia/Tokyo", "--search_path=app,public"])
+        self.source.psql("""
+            CREATE TABLE other (id int PRIMARY KEY, code int UNIQUE, free int UNIQUE);
+            CREATE SCHEMA app; CREATE TABLE t (id int PRIMARY KEY, n int REFERENCES other (code),
+              span int4range, EXCLUDE USING gist (span WITH &&));
+            CREATE INDEX by_n ON t (n) WHERE n > 0; COMMENT ON INDEX by_n IS 'It''s; partial.';
+            COMMENT ON CONSTRAINT other_free_key ON other IS 'Unique.';
+            CREATE TABLE parts (n int PRIMARY KEY, v text) PARTITION BY LIST (n);
+            CREATE TABLE part PARTITION OF parts DEFAULT; CREATE INDEX ON parts (lower(v));
+            INSERT INTO t VALUES (1); INSERT INTO parts VALUES (1, 'A');
+            CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM t';
+            DO $$ BEGIN  -- From release 17 on, a view's query does not have the session's path.
+              IF current_setting('server_version_num')::int >= 170000
+              THEN ALTER FUNCTION total SET search_path = app; END IF; END $$;
+            CREATE MATERIALIZED VIEW totals AS SELECT total();
+            CREATE FUNCTION one() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
+            CREATE FUNCTION least_id() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT one()';
+            ALTER TABLE t ADD CHECK (id >= least_id())""")
+        self.assertRegex(self.migrate("--check", 1), r"app.t calls in .*least_id.* the search path")
+        self.source.psql("ALTER FUNCTION least_id SET search_path = app")
+        said = self.migrate("--check")
+        self.assertIn("start at READ COMMITTED, as in the source", said)
+        self.assertRegex(said, "search_path = app,public; TimeZone = Asia/Tokyo")
+        self.assertNotIn("another order", said)
+
+        # The subscription cannot begin while a transaction of the source has an id.
+        indexes = ("SELECT indexrelid::regclass::text, indisvalid, obj_description(indexrelid, "
+                   "'pg_class'), (SELECT obj_description(oid, 'pg_constraint') FROM pg_constraint "
+                   "WHERE conindid = indexrelid AND contype = 'u') FROM pg_index "
+                   "WHERE indrelid::regclass::text !~ '^pg_' ORDER BY 1")
+        with self.source.cursor() as cursor:
+            cursor.execute("BEGIN; SELECT pg_current_xact_id()")
+            move = threading.Thread(target=self.migrate)
+            move.start()
+            until("the slot", lambda: self.source.lines("SELECT 1 FROM pg_replication_slots"))
+            early = [line.split("|")[0] for line in self.target.lines(indexes)]
+        move.join()
+        self.assertEqual(["other_code_key", "other_pkey", "part_pkey", "parts_pkey", "t_pkey"], early)
+        self.assertEqual(self.source.lines(indexes), self.target.lines(indexes))
+        self.assertEqual(["read committed", "1"],
+                         self.target.lines("SHOW transaction_isolation; TABLE totals"))
+        self.assertIn("Asia/Tokyo", self.value(self.target, "TABLE pg_db_role_setting"))
+        self.assertIn("has caught up", self.migrate("--check"))
+        said = self.migrate("--cut-over --isolation serializable")
+        self.assertIn("start at SERIALIZABLE", said)
+        self.assertNotIn("lacks", said)
+        self.assertEqual("serializable", self.value(self.target, "SHOW transaction_isolation"))
+
+    def test_another_encoding_and_another_order_of_texts(self):
+        self.start(1)
+        databases.Database(self.source.port).psql("""
+            DROP DATABASE shop;
+            CREATE DATABASE shop TEMPLATE template0 ENCODING WIN1252 LOCALE 'C'""")
+        self.source.psql("""
+            SET client_encoding = UTF8; CREATE TABLE t (name text PRIMARY KEY);
+            INSERT INTO t VALUES ('Zoë'), ('5 €')""")
+        said = self.migrate("--check")
+        self.assertIn("Texts move from WIN1252 to UTF8", said)
+        self.assertIn("'€' comes before 'Ä' in PostgreSQL, and after it in Isochron", said)
+        self.assertIn("--go-back copies each changed table", said)
+        self.assertIn("checksums are equal", self.migrate("--cut-over --way-back"))
+        self.target.psql("INSERT INTO t VALUES ('中')")
+        self.assertRegex(self.migrate("--go-back", 1), "may go on(.|\n)*public.t: .*WIN1252")
+        self.target.psql("UPDATE t SET name = 'Noël' WHERE name = '中'")
+        self.assertIn("checksums are equal. Tables: 1. Rows: 3.", self.migrate("--go-back"))
+
+
+class WithoutSuperuser(Case):
+    def test_an_owner_moves_its_database_there_and_back(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE ROLE app LOGIN; CREATE ROLE mover LOGIN; ALTER DATABASE shop OWNER TO app;
+            SET ROLE app; CREATE TABLE parent (id serial PRIMARY KEY, n int UNIQUE DEFERRABLE);
+            CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE);
+            CREATE TABLE log (id int); CREATE TABLE secret (n int PRIMARY KEY);
+            ALTER TABLE secret ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$
+              BEGIN INSERT INTO log VALUES (NEW.id); RETURN NULL; END $$;
+            CREATE TRIGGER note AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION note();
+            INSERT INTO parent (n) VALUES (1), (-1); INSERT INTO child VALUES (1);
+            ALTER TABLE parent ADD CHECK (n > 0) NOT VALID;
+            CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM parent;
+            SELECT lo_from_bytea(7, 'a')""")
+        self.variables["SOURCE"] = self.variables["SOURCE"].replace("postgres@", "mover@")
+        remedies = re.findall(r"(?:GRANT|ALTER ROLE) [^.:]*", self.migrate("--check", 1))
+        self.assertEqual(["GRANT app TO mover", "ALTER ROLE mover BYPASSRLS",
+                          'ALTER ROLE "mover" REPLICATION'], remedies)
+        self.source.psql(";".join(remedies))
+        self.assertRegex(self.migrate("--check"), "no passwords(.|\n)*copies each changed table")
+        dump = [f"{databases.POSTGRESQL}/pg_dump", "--schema-only", "-tparent", "-tchild"]
+        before = self.source.run(*dump)
+
+        url = f"postgresql://app@127.0.0.1:{self.source.port}/shop"
+        with self.source.cursor() as superuser:
+            application = psycopg2.connect(url)
+            self.addCleanup(application.close)
+            self.assertIn("may not end the sessions of postgres",
+                          self.migrate("--cut-over --way-back"))
+            with self.assertRaises(psycopg2.errors.ReadOnlySqlTransaction):
+                superuser.execute("DELETE FROM log")
+        with self.assertRaises(psycopg2.OperationalError):
+            application.cursor().execute("SELECT 1")
+        self.assertIn("PostgreSQL waits", self.migrate("--check"))
+        self.target.psql("INSERT INTO parent (n) VALUES (3); REFRESH MATERIALIZED VIEW total")
+        said = self.migrate("--go-back")
+        self.assertRegex(said, "changed tables: 2.(.|\n)*checksums are equal")
+        self.assertNotRegex(said, "lacks|differ|Not all")
+        self.assertEqual("4\n4|1|3", self.value(self.source, """
+            INSERT INTO parent (n) VALUES (4) RETURNING id;
+            SELECT (SELECT count(*) FROM log), (TABLE child), (TABLE total)"""))
+        after = self.source.run(*dump)
+        self.assertEqual(*(re.sub(r"(?m)^\\.*|.* REPLICA IDENTITY FULL;\n", "", text).split()
+                           for text in (before, after)))
+
+
+class Stuck(Case):
+    def fails_soon(self, flags):
+        began = time.monotonic()
+        said = self.migrate(flags, 1)
+        self.assertLess(time.monotonic() - began, 60)
+        return said
+
+    def test_a_follower_that_is_stuck_is_reported_with_its_error(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE EXTENSION btree_gist; CREATE TABLE loose (doc json);
+            CREATE TABLE booked (id int PRIMARY KEY, room int, during int4range,
+                                 EXCLUDE USING gist (room WITH =, during WITH &&));
+            INSERT INTO booked VALUES (1, 1, '[9,10)'), (2, 1, '[10,11)');
+            INSERT INTO loose VALUES ('1'), ('2')""")
+        self.assertRegex(self.migrate(), "update or delete of public.loose: .* for type json")
+        self.source.psql("ALTER TABLE booked ADD note text; INSERT INTO booked VALUES (3)")
+        self.assertRegex(self.fails_soon("--cut-over"), 'Isochron is stuck: .*column: "note"')
+        self.target.psql("BEGIN READ WRITE; ALTER TABLE booked ADD note text; COMMIT")
+        self.migrate("--cut-over --way-back --accept-schema-changes")
+
+        self.target.psql("""
+            BEGIN; UPDATE booked SET during = '[11,12)' WHERE id = 2;
+            UPDATE booked SET during = '[9,11)' WHERE id = 1; COMMIT""")
+        self.assertIn("has caught up", self.migrate("--check"))
+        self.target.psql("INSERT INTO booked VALUES (4); DELETE FROM loose WHERE doc::text = '1'")
+        self.assertRegex(self.fails_soon("--go-back"),
+                         r'PostgreSQL is stuck: .* for type json \(table "public"."loose"\)')
+        self.assertIn("checksums are equal. Tables: 2. Rows: 5.", self.migrate("--go-back --copy"))
+        self.assertEqual([], self.target.lines("SELECT slot_name FROM pg_replication_slots"))
+
+
+class Failover(Case):
+    def test_the_move_goes_on_at_a_standby_that_has_the_slot(self):
+        self.start(1)
+        self.source.psql("CREATE TABLE t (n int PRIMARY KEY); INSERT INTO t VALUES (1)")
+        port = free_port()
+        self.variables["SOURCE"] = (
+            f"postgresql://postgres@127.0.0.1:{port},127.0.0.1:{self.source.port}/shop")
+        with databases.standby(self.source, port) as (standby, promote):
+            self.assertIn("a failover of the source", self.migrate().lower())
+            self.source.psql("INSERT INTO t VALUES (2)")
+            promote()
+            standby.psql("INSERT INTO t VALUES (3)")
+            self.assertIn("checksums are equal", self.migrate("--cut-over"))
+        self.assertEqual(["1", "2", "3"], self.target.lines("TABLE t ORDER BY 1"))
 
 
 if __name__ == "__main__":
