@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/base/time.h"
 #include "runtime/tasks/done.h"
 #include "runtime/tasks/task.h"
 #include "txn/leader/commit_calls.h"
@@ -59,14 +60,14 @@ class Hooks {
   virtual runtime::Task<absl::Status> ExtendAfterRead() { return runtime::Done(); }
   // Makes them hold at the timestamp of a commit without writes.
   virtual runtime::Task<absl::Status> ExtendTo(runtime::Timestamp /*t*/,
-                                               MonotonicTime /*deadline*/) {
+                                               runtime::MonotonicTime /*deadline*/) {
     return runtime::Done();
   }
   // Locks and checks them, together with the plan's writes. `in_one_request` says that the commit
   // needs no earlier request otherwise.
   virtual runtime::Task<absl::Status> LockForCommit(const CommitPlan* /*plan*/,
                                                     bool /*in_one_request*/,
-                                                    MonotonicTime /*deadline*/) {
+                                                    runtime::MonotonicTime /*deadline*/) {
     return runtime::Done();
   }
   // Makes them hold until the commit. An error is for the session.
