@@ -149,7 +149,11 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
     } else if (column.generated() && !column.is_index_expression() && !work.keeps_values) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
                        BindTableExpression(catalog, column.generation, &table_, column.type));
-      generated_.push_back({i, std::move(value)});
+      // The cast to the column's type may have depended on the session that wrote the row.
+      const bool stays = old_positions_[i] &&
+                         source_.columns[*old_positions_[i]].type == column.type &&
+                         VolatilityOf(*value) != Volatility::kImmutable;
+      if (!stays) generated_.push_back({i, std::move(value)});
     }
   }
   return absl::OkStatus();
