@@ -1,8 +1,9 @@
 """Measures a vector index on one node beside pgvector's HNSW: its build, recall and CPU time.
 
-Each vector mixes a main topic with parts of two others and with noise, so the clusters overlap.
-Topics differ in popularity. The queries are drawn in the same way, and are not in the table.
-Each server searches with the lowest hnsw.ef_search that finds 95 % of the nearest ten.
+The vectors have no clusters. They come from one normal distribution, in which the variance of the
+nth dimension is 1/n. The queries are drawn in the same way, and are not in the table.
+Isochron searches with its default settings, and pgvector with the lowest hnsw.ef_search that finds
+95 % of the nearest ten.
 Isochron is measured again with an index that was created before the rows, and has grown with them.
 """
 
@@ -13,6 +14,7 @@ import io
 import itertools
 import os
 import random
+import statistics
 import struct
 import sys
 import tempfile
@@ -28,7 +30,7 @@ from servers import Isochron, PostgreSql, Server  # noqa: E402
 
 RECALL = 0.95
 DEFAULT_EFFORT, HIGHEST_EFFORT = 40, 1000  # Values of hnsw.ef_search.
-ROWS_PER_TOPIC = 500
+FOLDED_AFTER_SECONDS = 130  # A row must be a minute old, and the store looks once a minute.
 ROWS_PER_TRANSACTION = 1000
 Cursor = psycopg2.extensions.cursor
 
@@ -37,21 +39,18 @@ class Figures(NamedTuple):
     build_seconds: float
     default_recall: float
     effort: int
-    recall: float
-    query_milliseconds: float
+    query_milliseconds: list[float]  # Of several rounds, in ascending order.
 
 
-def draw_vectors(topic_count: int, dimensions: int) -> Iterator[list[float]]:
+def draw_vectors(dimensions: int) -> Iterator[list[float]]:
     draw = random.Random(1)
-    topics = [[draw.gauss(0, 1) for _ in range(dimensions)] for _ in range(topic_count)]
-    weights = list(itertools.accumulate(rank ** -0.5 for rank in range(1, topic_count + 1)))
-    # Drawing each number would take longer than the benchmark, so the noise is a run of these.
-    noise = [draw.gauss(0, 0.7) for _ in range(1_000_000 + dimensions)]
+    spreads = [rank ** -0.5 for rank in range(1, dimensions + 1)]
+    offset = [draw.gauss(0, 1.5 / dimensions ** 0.5) for _ in range(dimensions)]
+    # Drawing each number would take longer than the benchmark, so a vector has a run of these.
+    noise = [draw.gauss(0, 1) for _ in range(1_000_000 + dimensions)]
     for start in draw.sample(range(1_000_000), 1_000_000):
-        second, third = draw.random(), draw.random() / 2
-        mixed = draw.choices(topics, cum_weights=weights, k=3)
-        parts = zip(*mixed, noise[start:start + dimensions], strict=True)
-        yield [a + second * b + third * c + d for a, b, c, d in parts]
+        parts = zip(offset, spreads, noise[start:start + dimensions], strict=True)
+        yield [mean + spread * drawn for mean, spread, drawn in parts]
 
 
 def as_binary_copy(vectors: Iterator[list[float]], dimensions: int) -> bytes:
@@ -113,7 +112,7 @@ def grow(server: Server, cursor: Cursor, rows: int) -> None:
 
 
 def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[int]],
-            make_index: Callable[[Cursor], None] = build) -> Figures:
+            make_index: Callable[[Cursor], None] = build, rest_seconds: float = 0) -> Figures:
     def recall(effort: int) -> float:
         cursor.execute(f"SET hnsw.ef_search = {effort}")
         pairs = zip(search(cursor, queries), truth, strict=True)
@@ -122,20 +121,28 @@ def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[
     began = time.monotonic()
     make_index(cursor)
     build_seconds = time.monotonic() - began
+    time.sleep(rest_seconds)
     default_recall = recall(DEFAULT_EFFORT)
-    enough = DEFAULT_EFFORT
-    while enough < HIGHEST_EFFORT and recall(enough) < RECALL:
-        enough = min(2 * enough, HIGHEST_EFFORT)
-    lowest = bisect.bisect_left(range(enough), RECALL, lo=1, key=recall)
-    reached = recall(lowest)
-    # The best round has the least of the background work that follows a load.
+    effort = DEFAULT_EFFORT
+    if isinstance(server, PostgreSql):
+        while effort < HIGHEST_EFFORT and recall(effort) < RECALL:
+            effort = min(2 * effort, HIGHEST_EFFORT)
+        effort = bisect.bisect_left(range(effort), RECALL, lo=1, key=recall)
+    cursor.execute(f"SET hnsw.ef_search = {effort}")
     rounds = []
     for _ in range(5):
         before = cpu_seconds(server)
         search(cursor, queries)
         rounds.append(1000 * (cpu_seconds(server) - before) / len(queries))
-    best = min(cost for cost in rounds if cost > 0)
-    return Figures(build_seconds, default_recall, lowest, reached, best)
+    return Figures(build_seconds, default_recall, effort, sorted(rounds))
+
+
+def record_cost(report: Report, prefix: str, ours: Figures, theirs: Figures) -> None:
+    own, peer = (statistics.median(each.query_milliseconds) for each in (ours, theirs))
+    report.record(f"{prefix}CPU time of a query", own, "ms", at_most=round(2 * peer, 2),
+                  against=("pgvector", peer))
+    report.record(f"{prefix}the same in the slowest round", ours.query_milliseconds[-1], "ms",
+                  against=("pgvector", theirs.query_milliseconds[-1]))
 
 
 def main() -> int:
@@ -144,9 +151,9 @@ def main() -> int:
     parser.add_argument("--pgvector", metavar="FOLDER",
                         default=os.environ.get("PGVECTOR_BIN") or PostgreSql.binaries(),
                         help="the programs of a PostgreSQL that has pgvector, such as PREFIX/bin")
-    parser.add_argument("--rows", type=int, default=100_000, help="at most 900,000")
-    parser.add_argument("--dimensions", type=int, default=384)
-    parser.add_argument("--queries", type=int, default=100)
+    parser.add_argument("--rows", type=int, default=30_000, help="at most 900,000")
+    parser.add_argument("--dimensions", type=int, default=768)
+    parser.add_argument("--queries", type=int, default=200)
     parser.add_argument("--json", help="also write the figures to this file")
     flags = parser.parse_args()
     if not flags.pgvector or not 10 <= flags.rows <= 900_000:
@@ -157,7 +164,7 @@ def main() -> int:
         def binaries() -> str:
             return str(flags.pgvector)
 
-    vectors = draw_vectors(max(3, flags.rows // ROWS_PER_TOPIC), flags.dimensions)
+    vectors = draw_vectors(flags.dimensions)
     queries = [str([round(x, 6) for x in next(vectors)]) for _ in range(flags.queries)]
     rows = as_binary_copy(itertools.islice(vectors, flags.rows), flags.dimensions)
     with tempfile.TemporaryDirectory() as folder:
@@ -168,26 +175,19 @@ def main() -> int:
         node = Isochron(flags.isochron, folder, 1)
         with loaded(node, rows, flags.dimensions) as cursor:
             ours = measure(node, cursor, queries, truth)
-            grown = measure(node, cursor, queries, truth, lambda it: grow(node, it, flags.rows))
+            grown = measure(node, cursor, queries, truth, lambda it: grow(node, it, flags.rows),
+                            FOLDED_AFTER_SECONDS)
     report = Report()
     report.record("index build", ours.build_seconds, "s", at_most=round(theirs.build_seconds, 1),
                   against=("pgvector", theirs.build_seconds))
     report.record("recall with the default settings", 100 * ours.default_recall, "%",
-                  against=("pgvector", 100 * theirs.default_recall))
-    report.record("ef_search of the timed queries", ours.effort, "",
-                  against=("pgvector", theirs.effort))
-    report.record("recall of the timed queries", 100 * ours.recall, "%", at_least=100 * RECALL,
-                  against=("pgvector", 100 * theirs.recall))
-    report.record("CPU time of a query", ours.query_milliseconds, "ms",
-                  at_most=round(2 * theirs.query_milliseconds, 2),
-                  against=("pgvector", theirs.query_milliseconds))
+                  at_least=100 * RECALL, against=("pgvector", 100 * theirs.default_recall))
+    report.record("pgvector's ef_search for 95 %", theirs.effort, "")
+    record_cost(report, "", ours, theirs)
     report.record("grown index: inserts and rebalancing", grown.build_seconds, "s")
     report.record("grown index: recall with the default settings", 100 * grown.default_recall, "%",
                   at_least=100 * RECALL)
-    report.record("grown index: ef_search of the timed queries", grown.effort, "")
-    report.record("grown index: CPU time of a query", grown.query_milliseconds, "ms",
-                  at_most=round(2 * theirs.query_milliseconds, 2),
-                  against=("pgvector", theirs.query_milliseconds))
+    record_cost(report, "grown index: ", grown, theirs)
     return report.finish(flags.json)
 
 

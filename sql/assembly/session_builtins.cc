@@ -3,6 +3,7 @@
 #include "sql/engine/expression/functions/commit_timestamp.h"
 #include "sql/engine/system/system_tables.h"
 #include "sql/engine/views/catalog_builtins.h"
+#include "sql/engine/views/catalog_rows.h"
 #include "sql/services/audit/registration.h"
 #include "sql/services/changes/registration.h"
 #include "sql/services/check/registration.h"
@@ -42,10 +43,15 @@ const Builtins& SessionBuiltins() {
        {.subject = "Session and server",
         .entries = SessionFactFunctions(),
         .since = runtime::Level::k2},
-       TablesOfExtensions(FunctionSlot::kAfterSessionFacts)},
+       TablesOfExtensions(FunctionSlot::kAfterSessionFacts),
+       {.subject = "Catalog", .entries = ToolFunctions(), .since = runtime::Level::k4},
+       {.subject = "Refused with 0A000",
+        .entries = RefusedFunctions(),
+        .since = runtime::Level::k4}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews(), ExtensionViews()}));
+       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews(), ExtensionViews(),
+       VectorViews()}));
   return *builtins;
 }
 

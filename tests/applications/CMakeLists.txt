@@ -1,6 +1,7 @@
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.python applications_test.py Python)
   add_node_test(applications.ruby applications_test.py Ruby)
+  add_node_test(applications.catalog catalog_test.py)
   add_node_test(applications.dump dump_test.py)
   add_node_test(applications.moving moving_test.py Manual)
   add_node_test(applications.moving_objects moving_test.py Objects)

@@ -234,7 +234,7 @@ class LastingTroubles(Case):
         blocker = psycopg2.connect(f"postgresql://isochron@{self.node.sql_address}")
         self.addCleanup(blocker.close)
         blocker.cursor().execute("SET enable_seqscan = off; INSERT INTO t VALUES (0, NULL);"
-                                 "SELECT id FROM t ORDER BY v <-> '[1,1]' LIMIT 3")
+                                 "SELECT id FROM t ORDER BY v <-> '[1,1]' LIMIT 3 FOR SHARE")
         return blocker
 
     def test_a_vector_index_is_not_rebalanced(self):

@@ -1,8 +1,10 @@
-"""Vector indexes whose entries have moved meet other features on a real node (SC-VECTORS).
+"""Vector indexes whose entries have moved meet other features on a real node (SC-VECTORS), and
+indexes measure their recall.
 
 Usage: vectors_test.py ISOCHRON [TEST...]
 """
 
+import random
 import sys
 import tempfile
 import unittest
@@ -79,6 +81,71 @@ class MovedEntries(unittest.TestCase):
                 ON CONFLICT (id) DO UPDATE SET b = ~t.b, v = NULL""")
         self.expect_right("t", "b <~> 12345::bit(20)")
         self.expect_right("low WHERE owner IS NOT NULL", "v::halfvec(3) <#> '[1,2,3]'")
+
+
+class Recall(unittest.TestCase):
+    """The vectors are spread evenly over 24 dimensions, so 16 leaves find about 0.8 of the rows."""
+
+    ROWS, DIMENSIONS = 8000, 24
+
+    def setUp(self):
+        node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(node.end)
+        node.start()
+        self.sql = node.sql
+        self.sql(f"""CREATE EXTENSION vector;
+            CREATE TABLE t (id int PRIMARY KEY, shop int, v vector({self.DIMENSIONS}))""")
+
+    def load(self):
+        self.sql(f"""SELECT setseed(0.5); INSERT INTO t
+            SELECT i, i % 100, ARRAY(SELECT random() FROM generate_series(i, i + {self.DIMENSIONS - 1}))
+            FROM generate_series(1, {self.ROWS}) i; ANALYZE t""")
+
+    def recall(self, condition="true"):
+        draw = random.Random(1)
+        targets = [[round(draw.random(), 4) for _ in range(self.DIMENSIONS)] for _ in range(100)]
+        nearest = f"SELECT id FROM t WHERE {condition} ORDER BY (v <-> target::vector)"
+        self.assertIn("Nearest By", "".join(self.sql(
+            f"EXPLAIN {nearest} LIMIT 10".replace("target", f"'{targets[0]}'"))))
+        [found] = self.sql(f"""SELECT count(*)
+            FROM unnest(ARRAY{[str(target) for target in targets]}) target,
+                 LATERAL (({nearest} LIMIT 10) INTERSECT ({nearest} + 0 LIMIT 10)) both_ways""")
+        return int(found) / 1000
+
+    def expect_measured(self):
+        [line] = self.sql("SELECT leaves, leaves_for_10, recall FROM isochron.vector_indexes")
+        leaves, to_read, shown = map(float, line.split("|"))
+        self.assertTrue(20 < to_read < 0.75 * leaves, line)
+        self.assertGreaterEqual(shown, 0.96)
+        self.assertGreaterEqual(self.recall(), 0.945)
+        self.assertGreaterEqual(self.recall("shop < 30"), 0.945)
+
+    def test_a_build_measures(self):
+        self.load()
+        self.sql("CREATE INDEX ON t USING hnsw (v vector_l2_ops)")
+        self.expect_measured()
+        plan = self.sql(f"""EXPLAIN SELECT id FROM t WHERE shop = 7
+                            ORDER BY v <-> '{[0] * self.DIMENSIONS}' LIMIT 10""")
+        self.assertNotIn("Nearest By", "".join(plan))
+        self.sql("DELETE FROM t WHERE shop >= 25; ANALYZE t")
+        self.assertGreaterEqual(self.recall(), 0.945)
+
+    def test_an_index_that_began_empty_measures_as_it_grows(self):
+        self.sql("CREATE INDEX near ON t USING hnsw (v vector_l2_ops)")
+        self.load()
+        at_rest = f"""SELECT tuple_count > 2 * {self.ROWS} - 128 AND NOT outdated
+                      FROM pgstattuple('near'), isochron.vector_indexes"""
+        self.sql("CREATE EXTENSION pgstattuple")
+        until("the index is measured", lambda: self.sql(at_rest) == ["t"], every=0.3)
+        self.expect_measured()
+        self.assertEqual([], self.sql("SELECT * FROM isochron.check()"))
+
+    def test_the_view_shows_a_role_its_own_indexes(self):
+        self.sql("""CREATE INDEX ON t USING hnsw (v vector_l2_ops); CREATE ROLE ann LOGIN;
+            CREATE TABLE own (v vector(2)); CREATE INDEX ON own USING ivfflat (v);
+            ALTER TABLE own OWNER TO ann; GRANT SELECT ON t TO ann""")
+        self.assertEqual(["own|1|1|1||f"], self.sql("""SELECT table_name, leaves, leaves_for_10,
+            recall, measured_rows, outdated FROM isochron.vector_indexes""", "ann"))
 
 
 if __name__ == "__main__":

@@ -17,8 +17,10 @@
 #include "sql/engine/catalog/records/catalog_records.h"
 #include "sql/engine/catalog/records/record_level.h"
 #include "sql/engine/coordination/advisory_queue.h"
+#include "sql/engine/exec/scan/entry_bounds.h"
 #include "sql/engine/exec/stream_events.h"
 #include "sql/engine/expression/vectors/grown_leaves.h"
+#include "sql/engine/expression/vectors/recall.h"
 #include "sql/engine/expression/vectors/vector_index.h"
 #include "sql/engine/jobs/job_rows.h"
 #include "sql/engine/liveness/liveness_rows.h"
@@ -103,6 +105,11 @@ void TryAsVectorRecord(const std::string& bytes) {
     for (const sql::GrownLeaves::Leaf& leaf : grown->leaves) CHECK(grown->Find(leaf.number));
     CHECK(sql::GrownLeaves::DecodeDirectory(grown->EncodeDirectory()).ok());
   }
+  sql::GrownLeaves measured;
+  measured.measure = bytes;
+  if (const auto measure = sql::RecallMeasure::Of(nullptr, measured); measure.ok())
+    CHECK(measure->LeavesFor(1e6, 1000) <= 1000);
+  std::ignore = sql::EntryBounds::Unpack(bytes, [](double, absl::string_view) {});
   const auto tree = sql::CentroidTree::Decode(bytes);
   if (!tree.ok()) return;
   for (const sql::CentroidTree::Branch& branch : (*tree)->branches)

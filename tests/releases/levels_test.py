@@ -238,6 +238,21 @@ class Levels(unittest.TestCase):
         self.assertEqual(0, finalize(node)[0])
         node.sql(";".join(changes))
 
+    def test_a_measured_recall_and_a_deferrable_primary_key_wait_for_level_4(self):
+        node = self.start_old_cluster(level=3)
+        node.sql("""CREATE EXTENSION vector; CREATE TABLE t (v vector(2));
+            INSERT INTO t SELECT ARRAY[i % 50, i / 50] FROM generate_series(1, 3000) i;
+            CREATE INDEX ON t USING hnsw (v vector_l2_ops)""")
+        search = "SELECT v FROM t ORDER BY v <-> '[7,7]' LIMIT 1"
+        measured = "SELECT measured_rows, outdated FROM isochron.vector_indexes"
+        keyed = "CREATE TABLE k (id int PRIMARY KEY DEFERRABLE)"
+        self.assertEqual(["[7,7]", "|t"], node.sql(f"{search}; {measured}"))
+        with self.assertRaisesRegex(RuntimeError, "deferrable primary key needs level 4"):
+            node.sql(keyed)
+        self.assertEqual(0, finalize(node)[0])
+        self.assertEqual(["[7,7]"], node.sql(f"{keyed}; {search}"))
+        until("the index is measured", lambda: node.sql(measured) == ["3000|f"])
+
     def test_the_row_type_of_a_new_view_waits_for_the_level_of_the_view(self):
         node = self.start_old_cluster(level=3)
         node.sql("CREATE TYPE own AS (n int)")

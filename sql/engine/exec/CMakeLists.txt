@@ -9,7 +9,7 @@ add_floor(
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/join_probe.cc join/null_key_filter.cc join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
-          scan/nearest_scan.cc scan/widening_scan.cc
+          scan/entry_bounds.cc scan/nearest_scan.cc scan/widening_scan.cc
           scan/long_scan.cc scan/partition_reader.cc scan/posting_merge.cc
           scan/batch_pass.cc scan/block_bounds.cc scan/block_columns.cc scan/column_pack.cc
           scan/entry_batch.cc scan/pass_steps.cc scan/shard_work.cc
@@ -32,4 +32,4 @@ add_floor(
   FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
          sql/engine/expression sql/engine/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
-           absl::flat_hash_set)
+           absl::flat_hash_set absl::function_ref)

@@ -145,6 +145,7 @@ struct ExecutionContext {
   TransactionLinks links = {};
   bool has_several_writers = false;  // One part of the statement may change what another wrote.
   bool scans_by_column = false;      // Set it if the cluster allows feature::kColumnScans.
+  bool bounds_entries = false;       // Likewise for feature::kEntryBounds.
   std::optional<BatchRange> batch = {};
   // These belong to the cursor that Open() returns.
   ConstraintQueue* constraints = nullptr;  // Null until the statement begins its changes.

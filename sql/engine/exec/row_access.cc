@@ -113,13 +113,14 @@ Task<absl::Status> ScanOrPostpone(const txn::ReadOnly* reads, Task<absl::Status>
   co_return absl::OkStatus();
 }
 
-ReadTask ScanConcurrently(txn::ReadOnly* reads, std::vector<txn::ScanQuery> queries,
-                          txn::RowProgramPtr program) {
-  std::vector<txn::ScanPage> pages(queries.size());
+ReadTask ScanConcurrently(txn::ReadOnly* reads, RowRead read) {
+  std::vector<txn::ScanPage> pages(read.scans.size());
   std::vector<Task<absl::Status>> scans;
-  scans.reserve(queries.size());
-  for (size_t i = 0; i < queries.size(); ++i)
-    scans.push_back(ScanInto(reads, std::move(queries[i]), program, &pages[i]));
+  scans.reserve(pages.size());
+  for (size_t i = 0; i < pages.size(); ++i) {
+    scans.push_back(ScanInto(reads, std::move(read.scans[i]),
+                             read.offered.empty() ? read.program : read.offered[i], &pages[i]));
+  }
   while (!scans.empty()) {
     bool started = false;
     std::vector<Task<absl::Status>> later;
@@ -252,7 +253,7 @@ ReadTask SnapshotRows::Read(RowRead read) {
     return ReadOfPart(reads_.Get(std::move(read.keys)), &txn::ReadResult::values);
   if (!read.wants_rows()) return ReadInSteps(std::move(read));
   if (read.is_basic()) return ReadOfPage(reads_.Scan(std::move(read.scans.front())));
-  return ScanConcurrently(&reads_, std::move(read.scans), std::move(read.program));
+  return ScanConcurrently(&reads_, std::move(read));
 }
 
 absl::Status SnapshotRows::Write(RowWrite&& /*write*/) {

@@ -6,12 +6,14 @@
 #define SQL_ENGINE_EXEC_ROW_ACCESS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/base/time.h"
 #include "runtime/tasks/task.h"
 #include "sql/engine/exec/table_locator.h"
 #include "sql/engine/plan/trees/plan.h"
@@ -39,7 +41,9 @@ struct RowRead {
 
   bool wants_rows() const { return kind == Kind::kKeys || kind == Kind::kScans; }
   // Whether it reads keys, or one page without a program.
-  bool is_basic() const { return kind == Kind::kKeys || (scans.size() == 1 && program == nullptr); }
+  bool is_basic() const {
+    return kind == Kind::kKeys || (scans.size() == 1 && program == nullptr && offered.empty());
+  }
 
   Kind kind = Kind::kKeys;
   std::vector<txn::Key> keys = {};
@@ -50,6 +54,12 @@ struct RowRead {
   txn::ColumnMask shown = txn::kAllColumns;
   // If set, the pages hold its output instead of the rows. Where that pays, it runs at the shards.
   txn::RowProgramPtr program = nullptr;
+  // If not empty, a program for each scan. Only a snapshot runs them, so the caller must be able to
+  // tell their output from rows.
+  std::vector<txn::RowProgramPtr> offered = {};
+  // If set, the rows only hint at which others to read (SC-VECTORS). A serializable transaction may
+  // then read them without locks, at this time. It chooses the time if there is none yet.
+  std::optional<runtime::Timestamp>* hints_at = nullptr;
 };
 
 struct RowWrite {

@@ -17,16 +17,19 @@ void ReportLeaves(const SessionFacts& session, const VectorIndex& index,
   if (VectorUpkeep* const upkeep = session.vector_upkeep()) upkeep->Note(index.id(), changes);
 }
 
-Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowLock lock,
+Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowRead how,
                                                      const VectorIndex* index,
                                                      VectorUpkeep* cache) {
   constexpr size_t kElementsAtOnce = 256 << 10;
-  std::vector<txn::Key> keys = {index->DirectoryKey()};
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await rows->Get(std::exchange(keys, {}), lock));
-  std::string directory = std::move(values.front()).value_or("");
+  how.keys = {index->DirectoryKey(), index->MeasureKey()};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult read, co_await rows->Read(how));
+  txn::Values& values = read.values;
+  std::string directory = std::move(values[0]).value_or("");
+  std::string measure = std::move(values[1]).value_or("");
   GrownLeavesPtr known = cache != nullptr ? cache->LastKnown(index->id()) : nullptr;
-  if (known != nullptr && known->stored == directory) co_return known;
+  if (known != nullptr && known->stored == directory && known->measure == measure) co_return known;
   CO_ASSIGN_OR_RETURN(GrownLeaves grown, GrownLeaves::DecodeDirectory(std::move(directory)));
+  grown.measure = std::move(measure);
   std::vector<GrownLeaves::Leaf*> lacking;
   for (GrownLeaves::Leaf& leaf : grown.leaves) {
     const GrownLeaves::Leaf* const old = known != nullptr ? known->Find(leaf.number) : nullptr;
@@ -38,8 +41,9 @@ Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowLock lo
   }
   for (size_t first = 0; first < lacking.size(); first += values.size()) {
     const size_t end = std::min(lacking.size(), first + kElementsAtOnce / index->dimensions());
-    for (size_t i = first; i < end; ++i) keys.push_back(index->CentroidKey(lacking[i]->number));
-    CO_ASSIGN_OR_RETURN(values, co_await rows->Get(std::exchange(keys, {}), lock));
+    how.keys.clear();
+    for (size_t i = first; i < end; ++i) how.keys.push_back(index->CentroidKey(lacking[i]->number));
+    CO_ASSIGN_OR_RETURN(read, co_await rows->Read(how));
     for (size_t i = 0; i < values.size(); ++i) {
       CO_ASSIGN_OR_RETURN(lacking[first + i]->centroid,
                           GrownLeaves::DecodeCentroid(values[i].value_or(""), index->dimensions()));

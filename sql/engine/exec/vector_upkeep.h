@@ -4,6 +4,7 @@
 #define SQL_ENGINE_EXEC_VECTOR_UPKEEP_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -23,6 +24,8 @@ class VectorUpkeep {
   using Changes = std::map<size_t, size_t>;
   // The rebalancer looks at a leaf after this number of changes.
   static constexpr size_t kChangesPerLook = 16;
+  // In place of a leaf, this asks it to look whether the index's recall must be measured again.
+  static constexpr size_t kMeasure = SIZE_MAX;
 
   virtual ~VectorUpkeep() = default;
 
@@ -36,8 +39,9 @@ class VectorUpkeep {
 void ReportLeaves(const SessionFacts& session, const VectorIndex& index,
                   const VectorUpkeep::Changes& changes);
 
-// Reads the directory, and the centroids that `cache` lacks. That may be null.
-runtime::Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowLock lock,
+// Reads the directory, the measure, and the centroids that `cache` lacks. That may be null. `how` is
+// a read without keys.
+runtime::Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowRead how,
                                                               const VectorIndex* index,
                                                               VectorUpkeep* cache);
 

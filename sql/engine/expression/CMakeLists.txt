@@ -43,7 +43,7 @@ add_floor(
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
           terms/pattern_support.cc terms/term_query.cc
           vectors/clustering.cc vectors/distances.cc
-          vectors/grown_leaves.cc
+          vectors/grown_leaves.cc vectors/recall.cc
           vectors/vector_index.cc
           resolver/range_calls.cc
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc

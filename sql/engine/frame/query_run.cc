@@ -14,6 +14,7 @@
 #include "runtime/tasks/pacer.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/network.h"
+#include "sql/engine/catalog/features.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/objects/standby_errors.h"
 #include "sql/engine/catalog/rights/rights.h"
@@ -370,6 +371,7 @@ absl::Status QueryRun::BeginExecution(const QueryOptions& options) {
   // Only a node with peers has measured a round trip.
   context.reads_ahead = database.world().network().round_trip() > runtime::Duration(0);
   context.scans_by_column = database.world().level().Allows(runtime::feature::kColumnScans);
+  context.bounds_entries = database.world().level().Allows(runtime::feature::kEntryBounds);
   frame_.partitions_ = &execution_->partitions();
   if (written_ != nullptr && !options.planner) {
     context.parameters.swap(literals_);

@@ -10,10 +10,12 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/world/blocking.h"
 #include "runtime/world/world.h"
+#include "sql/engine/catalog/features.h"
 #include "sql/engine/exec/spill/memory_budget.h"
 #include "sql/engine/exec/spill/workspace.h"
 #include "sql/engine/exec/write/index_rows.h"
 #include "sql/engine/expression/vectors/clustering.h"
+#include "sql/engine/expression/vectors/recall.h"
 #include "sql/engine/expression/vectors/vector_index.h"
 #include "sql/engine/migration/migration.h"
 #include "sql/engine/types/internal_error.h"
@@ -78,7 +80,14 @@ Task<absl::StatusOr<bool>> Migration::FindCentroids(const SchemaStep* step,
       CO_ASSIGN_OR_RETURN(
           vectors::PointSample sample,
           co_await SampleVectors(context, table, table->FindIndex(index.id), read, &memory));
-      const auto cluster = [&sample] { return sample.Cluster(); };
+      const bool measures =
+          service_.catalogs().world().level().Allows(runtime::feature::kMeasuredRecall);
+      const VectorMetric metric = VectorIndex(*table, index).metric();
+      const auto cluster = [&] {
+        const absl::StatusOr<std::shared_ptr<const CentroidTree>> tree = sample.Cluster();
+        return measures && tree.ok() && *tree != nullptr ? WithMeasure(**tree, metric, sample)
+                                                         : tree;
+      };
       CO_ASSIGN_OR_RETURN(index.centroids,
                           co_await runtime::RunBlocking(&service_.catalogs().world().blocking(),
                                                         cluster, runtime::Blocks::kLong));

@@ -80,6 +80,11 @@ inline const SystemView* SystemViewOf(const Catalog& catalog, const Table& table
   return catalog.builtins().view_records.at(table.id);
 }
 
+// The catalog's tables, unlike its views, end with a column without a name. `xmin` reads it.
+inline bool HasCatalogXmin(const Table& table) {
+  return table.kind == Table::Kind::kSystemView && table.columns.back().name.empty();
+}
+
 // What a query wants of a system view or a sequence.
 struct ViewRequest {
   const Table* view = nullptr;

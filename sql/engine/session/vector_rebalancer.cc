@@ -14,6 +14,7 @@
 #include "sql/engine/frame/settings/stored_defaults.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
+#include "sql/engine/session/vector_measuring.h"
 #include "sql/engine/session/vector_step.h"
 
 namespace sql {
@@ -108,13 +109,15 @@ Task<void> VectorRebalancer::Run() {
 
 Task<void> VectorRebalancer::LookAt(LeafId leaf) {
   constexpr runtime::Duration kStepMax = std::chrono::minutes(2);
+  constexpr runtime::Duration kMeasuringMax = std::chrono::hours(1);
   constexpr runtime::Duration kIdlePauseMax = std::chrono::minutes(5);
   constexpr int kLevelMax = 4;
   constexpr int kRestPerWait = 10;
   const int level = backoffs_.contains(leaf.first) ? backoffs_[leaf.first].level : 0;
   // Searches that take locks queue behind a waiting step, so it waits longer only if it must.
   const runtime::Duration wait = std::chrono::milliseconds(100 << level);
-  const absl::StatusOr<bool> worked = co_await runtime::WithTimeout(kStepMax, TakeStep(leaf, wait));
+  const absl::StatusOr<bool> worked = co_await runtime::WithTimeout(
+      leaf.second == kMeasure ? kMeasuringMax : kStepMax, TakeStep(leaf, wait));
   if (absl::IsAlreadyExists(worked.status())) {
     // Another loop is at work on this index.
     backoffs_[leaf.first] = {.until = runtime::Now() + std::chrono::seconds(1)};
@@ -166,6 +169,8 @@ Task<absl::StatusOr<bool>> VectorRebalancer::TakeStep(LeafId leaf,
       !AllowsRebalancing(*catalog, table->database))
     co_return false;
   const VectorIndex entries(*table, *index);
+  if (leaf.second == kMeasure)
+    co_return co_await MeasureRecallIfDue(&loop_, &entries, &transaction, lock_wait_max);
   VectorStep step(&loop_, &entries);
   txn::Key& start = watches_.at(leaf).start;
   // Only the plan has a low priority, so that a step never rests while it holds locks.
@@ -176,6 +181,7 @@ Task<absl::StatusOr<bool>> VectorRebalancer::TakeStep(LeafId leaf,
   const absl::Status committed = co_await step.Commit(&transaction, lock_wait_max);
   start = step.next_start();
   CO_RETURN_IF_ERROR(committed);
+  Note(leaf.first, {{kMeasure, kChangesPerLook}});
   co_return true;
 }
 

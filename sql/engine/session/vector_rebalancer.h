@@ -2,7 +2,7 @@
 //
 // Writers report the leaves that they change. They commit later, so the rebalancer looks at such a
 // leaf several times, with growing pauses. Searches report the leaves that still need work, for
-// example after a restart.
+// example after a restart. It also has an index measured again (vector_measuring.h).
 //
 // Place:       one per Database, on its loop.
 // Concurrency: one loop. It runs one step at a time.

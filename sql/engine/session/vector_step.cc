@@ -23,8 +23,8 @@ Task<absl::StatusOr<bool>> VectorStep::Plan(size_t leaf, txn::Key start) {
   const size_t from_home_max = std::min(kEntriesMax, kElementsMax / index_.dimensions());
   const std::unique_ptr<txn::ReadOnly> snapshot = loop_.gateway().BeginReadOnly({});
   SnapshotRows rows(snapshot.get());
-  CO_ASSIGN_OR_RETURN(
-      before_, co_await ReadGrownLeaves(&rows, RowLock::kPlain, &index_, loop_.vector_upkeep()));
+  CO_ASSIGN_OR_RETURN(before_, co_await ReadGrownLeaves(&rows, {.lock = RowLock::kPlain}, &index_,
+                                                        loop_.vector_upkeep()));
   after_ = *before_;
   // With the time in them, numbers stay unique even if a standby's promotion has lost some steps.
   const runtime::Timestamp now = loop_.catalogs().truetime().Now().latest;

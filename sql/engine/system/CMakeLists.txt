@@ -18,6 +18,7 @@ add_floor(
     statistics_functions.cc
     trigger_functions.cc
     usage_views.cc
+    vector_views.cc
   FLOORS runtime txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
          sql/engine/expression sql/engine/plan sql/engine/exec sql/engine/roles sql/engine/views
          sql/engine/coordination sql/engine/frame sql/engine/commands sql/engine/migration

@@ -15,6 +15,7 @@
 #include "sql/engine/frame/shared/cluster_sessions.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/system/system_tables.h"
+#include "sql/engine/system/time_values.h"
 
 namespace sql {
 
@@ -39,10 +40,23 @@ absl::Status CheckRightToSignal(const Catalog& catalog, const std::string& user,
 
 namespace {
 
-Task<absl::StatusOr<Datum>> SleepSeconds(const Function*, Row arguments, Frame* frame) {
+// The argument is a number of seconds, an interval, or the time at which to wake.
+double SecondsToSleep(TypeId type, const Datum& value, const Frame& frame) {
+  if (type == TypeId::kDouble) return value.real();
+  if (type == TypeId::kInterval) {
+    const Interval& length = value.interval();
+    return (30.0 * length.months + length.days) * 86'400 +
+           static_cast<double>(length.microseconds) / 1e6;
+  }
+  const int64_t now = TimestamptzValue(frame.session().database.Now()).integer();
+  return (static_cast<double>(value.integer()) - static_cast<double>(now)) / 1e6;
+}
+
+Task<absl::StatusOr<Datum>> SleepSeconds(const Function* self, Row arguments, Frame* frame) {
   constexpr double kSecondsMax = 1e9;
+  const double wanted = SecondsToSleep(self->arguments[0].id, arguments[0], *frame);
   const double seconds =
-      frame->session().inputs.repeating() ? 0 : std::clamp(arguments[0].real(), 0.0, kSecondsMax);
+      frame->session().inputs.repeating() ? 0 : std::clamp(wanted, 0.0, kSecondsMax);
   // TX-READ-AHEAD: the time to sleep may come from an outdated row.
   if (frame->transaction() != nullptr)
     CO_RETURN_IF_ERROR(co_await frame->transaction()->PassGate(txn::Effect::kLongWork));
@@ -101,6 +115,8 @@ Task<absl::StatusOr<Datum>> BlockersOfBackend(const Function*, Row arguments, Fr
 
 constexpr FunctionEntry kBackendFunctions[] = {
     {"pg_sleep(float8) void", SleepSeconds},
+    {"pg_sleep_for(interval) void", SleepSeconds, 0, runtime::Level::k4},
+    {"pg_sleep_until(timestamptz) void", SleepSeconds, 0, runtime::Level::k4},
     {"pg_notify(text, text) void", NotifyChannel, kInTransaction | kTakesNulls},
     {"pg_blocking_pids(int4) int4[]", BlockersOfBackend, kRecorded, runtime::Level::k2},
     {"pg_isolation_test_session_is_blocked(int4, int4[]) bool", BlockersOfBackend, kRecorded,

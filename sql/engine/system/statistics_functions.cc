@@ -1,5 +1,5 @@
-// pg_stat_get_live_tuples() and its relatives. Each reads a statistics view, so it
-// shows and hides what that view does.
+// pg_stat_get_live_tuples(), and the other functions that stand behind a view in PostgreSQL. Here
+// each reads its view, so it shows and hides what that view does.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/types/span.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/frame/builtin_calls.h"
@@ -40,6 +41,22 @@ constexpr StatisticsSource kOfArchiver = {"pg_stat_archiver"};
 constexpr StatisticsSource kOfSenders = {"pg_stat_replication"};
 constexpr StatisticsSource kOfReceiver = {"pg_stat_wal_receiver"};
 constexpr StatisticsSource kOfSubscription = {"pg_stat_subscription", "subid"};
+constexpr StatisticsSource kOfOwnCalls = {"pg_stat_xact_user_functions", "funcid"};
+constexpr StatisticsSource kOfSettings = {"pg_settings"};
+constexpr StatisticsSource kOfFileSettings = {"pg_file_settings"};
+constexpr StatisticsSource kOfCursors = {"pg_cursors"};
+constexpr StatisticsSource kOfPrepared = {"pg_prepared_statements"};
+constexpr StatisticsSource kOfPreparedXacts = {"pg_prepared_xacts"};
+constexpr StatisticsSource kOfLocks = {"pg_locks"};
+constexpr StatisticsSource kOfSlots = {"pg_replication_slots"};
+constexpr StatisticsSource kOfSlotUse = {"pg_stat_replication_slots", "slot_name"};
+constexpr StatisticsSource kOfFailures = {"pg_stat_subscription_stats", "subid"};
+constexpr StatisticsSource kOfOrigins = {"pg_replication_origin_status"};
+constexpr StatisticsSource kOfVersions = {"pg_available_extension_versions"};
+constexpr StatisticsSource kOfZones = {"pg_timezone_names"};
+constexpr StatisticsSource kOfAbbreviations = {"pg_timezone_abbrevs"};
+constexpr StatisticsSource kOfCaches = {"pg_stat_slru"};
+constexpr StatisticsSource kOfLog = {"pg_stat_wal"};
 
 struct StatisticsFunction {
   const char* signature;
@@ -164,6 +181,67 @@ constexpr StatisticsFunction kStatisticsFunctions[] = {
      &kOfSubscription},
 };
 
+constexpr StatisticsFunction kStatisticsFunctionsOfLevel4[] = {
+    {"pg_stat_get_xact_function_calls(oid) int8", &kOfOwnCalls, "calls"},
+    {"pg_stat_get_xact_function_total_time(oid) float8", &kOfOwnCalls, "total_time"},
+    {"pg_stat_get_xact_function_self_time(oid) float8", &kOfOwnCalls, "self_time"},
+    {"pg_show_all_settings() setof name text, setting text, unit text, category text, short_desc "
+     "text, extra_desc text, context text, vartype text, source text, min_val text, max_val text, "
+     "enumvals text[], boot_val text, reset_val text, sourcefile text, sourceline int4, "
+     "pending_restart bool",
+     &kOfSettings},
+    {"pg_show_all_file_settings() setof sourcefile text, sourceline int4, seqno int4, name text, "
+     "setting text, applied bool, error text",
+     &kOfFileSettings},
+    {"pg_cursor() setof name text, statement text, is_holdable bool, is_binary bool, is_scrollable "
+     "bool, creation_time timestamptz",
+     &kOfCursors},
+    {"pg_prepared_statement() setof name text, statement text, prepare_time timestamptz, "
+     "parameter_types regtype[], from_sql bool, generic_plans int8, custom_plans int8",
+     &kOfPrepared},
+    {"pg_prepared_xact() setof transaction xid, gid text, prepared timestamptz, ownerid oid, dbid "
+     "oid",
+     &kOfPreparedXacts},
+    {"pg_lock_status() setof locktype text, database oid, relation oid, page int4, tuple int2, "
+     "virtualxid text, transactionid xid, classid oid, objid oid, objsubid int2, "
+     "virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, waitstart "
+     "timestamptz",
+     &kOfLocks},
+    {"pg_get_replication_slots() setof slot_name name, plugin name, slot_type text, datoid oid, "
+     "temporary bool, active bool, active_pid int4, xmin xid, catalog_xmin xid, restart_lsn "
+     "pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, two_phase bool",
+     &kOfSlots},
+    {"pg_stat_get_replication_slot(slot_name text) slot_name text, spill_txns int8, spill_count "
+     "int8, spill_bytes int8, stream_txns int8, stream_count int8, stream_bytes int8, total_txns "
+     "int8, total_bytes int8, stats_reset timestamptz",
+     &kOfSlotUse},
+    {"pg_stat_get_subscription_stats(subid oid) subid oid, apply_error_count int8, "
+     "sync_error_count int8, stats_reset timestamptz",
+     &kOfFailures},
+    {"pg_show_replication_origin_status() setof local_id oid, external_id text, remote_lsn pg_lsn, "
+     "local_lsn pg_lsn",
+     &kOfOrigins},
+    {"pg_available_extension_versions() setof name name, version text, superuser bool, trusted "
+     "bool, relocatable bool, schema name, requires name[], comment text",
+     &kOfVersions},
+    {"pg_timezone_names() setof name text, abbrev text, utc_offset interval, is_dst bool",
+     &kOfZones},
+    {"pg_timezone_abbrevs() setof abbrev text, utc_offset interval, is_dst bool",
+     &kOfAbbreviations},
+    {"pg_stat_get_slru() setof name text, blks_zeroed int8, blks_hit int8, blks_read int8, "
+     "blks_written int8, blks_exists int8, flushes int8, truncates int8, stats_reset timestamptz",
+     &kOfCaches},
+    {"pg_stat_get_wal() wal_records int8, wal_fpi int8, wal_bytes numeric, wal_buffers_full int8, "
+     "wal_write int8, wal_sync int8, wal_write_time float8, wal_sync_time float8, stats_reset "
+     "timestamptz",
+     &kOfLog},
+};
+
+absl::Span<const StatisticsFunction> StatisticsFunctionsOf(runtime::Level since) {
+  if (since == runtime::Level::k4) return kStatisticsFunctionsOfLevel4;
+  return kStatisticsFunctions;
+}
+
 // Returns the column's values in the rows with the key. Without a key, it takes all rows.
 Task<absl::StatusOr<Row>> ReadStatisticsColumn(Frame* frame, const StatisticsSource* source,
                                                const char* column, Row key) {
@@ -188,8 +266,9 @@ Task<absl::StatusOr<Row>> ReadStatisticsColumn(Frame* frame, const StatisticsSou
 StatisticsFunction StatisticsFunctionOf(const Function& self, const Row& arguments,
                                         const Catalog& catalog) {
   const std::string start = self.name + "(";
+  const absl::Span<const StatisticsFunction> listed = StatisticsFunctionsOf(self.since);
   const StatisticsFunction& found = *std::ranges::find_if(
-      kStatisticsFunctions,
+      listed,
       [&start](const StatisticsFunction& each) { return absl::StartsWith(each.signature, start); });
   if (found.index_column != nullptr &&
       FindObject(catalog, static_cast<uint32_t>(arguments[0].integer())).index != nullptr)
@@ -218,7 +297,10 @@ Task<absl::StatusOr<Datum>> ReadStatisticsRows(const Function* self, Row argumen
   const bool all = arguments.empty() || arguments[0].is_null();
   Array records;
   for (const Row& row : rows) {
-    if (!all && row[*view->FindColumn(source.key)].integer() != arguments[0].integer()) continue;
+    if (!all) {
+      const Datum& key = row[*view->FindColumn(source.key)];
+      if (key.is_null() || Compare(self->arguments[0], key, arguments[0]) != 0) continue;
+    }
     Row fields;
     for (const RecordField& field : FieldsOf(self->result)) {
       const std::optional<size_t> column = view->FindColumn(field.name);
@@ -233,11 +315,13 @@ Task<absl::StatusOr<Datum>> ReadStatisticsRows(const Function* self, Row argumen
 
 std::vector<FunctionEntry> StatisticsEntries() {
   std::vector<FunctionEntry> entries;
-  for (const StatisticsFunction& each : kStatisticsFunctions) {
-    entries.push_back(
-        each.column != nullptr
-            ? FunctionEntry{each.signature, ReadStatistic, kRecorded}
-            : FunctionEntry{each.signature, ReadStatisticsRows, kRecorded | kTakesNulls});
+  for (const runtime::Level since : {runtime::Level::k3, runtime::Level::k4}) {
+    for (const StatisticsFunction& each : StatisticsFunctionsOf(since)) {
+      entries.push_back(
+          each.column != nullptr
+              ? FunctionEntry{each.signature, ReadStatistic, kRecorded, since}
+              : FunctionEntry{each.signature, ReadStatisticsRows, kRecorded | kTakesNulls, since});
+    }
   }
   return entries;
 }

@@ -33,6 +33,7 @@ SystemViews SessionViews();
 SystemViews ActivityViews();
 SystemViews UsageViews();
 SystemViews ColumnStatisticsViews();
+SystemViews VectorViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

@@ -16,7 +16,9 @@ add_floor(
     type_views.cc
     updatable.cc
     object_description.cc
+    refused_functions.cc
     rule_tree.cc
+    tool_functions.cc
     standard_functions.cc
     standard_usage.cc
     type_measures.cc

@@ -48,12 +48,16 @@ std::shared_ptr<const Table> DefinitionOfView(const SystemView& view) {
                .kind = Table::Kind::kSystemView},
               {},
               ParseViewColumns(view.columns)};
-  // In PostgreSQL, catalog tables have a tableoid column and views do not.
-  if (!IsView(table)) {
+  const auto add_hidden = [&table](const char* name, TypeId type) {
     table.columns.push_back({.id = ColumnId(static_cast<uint32_t>(table.columns.size() + 1)),
-                             .name = "tableoid",
-                             .type = {TypeId::kOid},
+                             .name = name,
+                             .type = {type},
                              .hidden = true});
+  };
+  // In PostgreSQL, catalog tables have system columns and views do not.
+  if (!IsView(table)) {
+    add_hidden("tableoid", TypeId::kOid);
+    add_hidden("", TypeId::kXid);  // See HasCatalogXmin().
   }
   // SecurableOf() finds the reader of a view that is not for everybody here.
   if (view.schema == "isochron" ? !(view.traits & kForEveryRole)

@@ -50,8 +50,7 @@ void ForEachIndex(const ViewRows& rows,
                   const std::function<void(const Table&, const Index&)>& visit) {
   for (const auto* table : rows.ListedObjects()) {
     for (const Index& index : table->indexes) {
-      const bool is_internal =
-          IsPrimary(*table, index) && table->columns[index.columns.front().column].hidden;
+      const bool is_internal = &index == &table->primary() && !IsPrimary(*table, index);
       if (!is_internal) visit(*table, index);
     }
   }
@@ -138,7 +137,7 @@ Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns) {
   return Numbers(numbers);
 }
 
-bool IsPrimary(const Table& table, const Index& index) { return &index == &table.primary(); }
+bool IsPrimary(const Table& table, const Index& index) { return &index == table.FindPrimaryKey(); }
 
 bool IsView(const Table& table) {
   if (table.kind == Table::Kind::kView) return true;

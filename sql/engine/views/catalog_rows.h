@@ -38,9 +38,13 @@ FunctionEntries UpdatableFunctions();
 FunctionEntries PublicationFunctions();
 FunctionEntries StandardFunctions();
 FunctionEntries DescriptionFunctions();
+FunctionEntries ToolFunctions();
+FunctionEntries RefusedFunctions();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
 inline constexpr int64_t kHeap = 2;
+inline constexpr int64_t kDefaultTablespace = 1663;
+inline constexpr int64_t kUtf8 = 6;  // As in pg_database.encoding.
 // The schema isochron is listed as a built-in extension, so that pg_dump leaves it out.
 inline constexpr uint32_t kIsochronExtension = 14'999;
 

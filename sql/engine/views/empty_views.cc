@@ -176,6 +176,17 @@ constexpr SystemView kEmptyViews[] = {
      "udt_catalog name, udt_schema name, udt_name name, specific_catalog name, "
      "specific_schema name, specific_name name, group_name name, transform_type text",
      kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {3429, "pg_catalog", "pg_statistic_ext_data",
+     "stxoid oid, stxdinherit bool, stxdndistinct text, stxddependencies text, stxdmcv text, "
+     "stxdexpr text[]",
+     kAlwaysEmpty, 0, {}, runtime::Level::k4},
+    {12551, "pg_catalog", "pg_stats_ext_exprs",
+     "schemaname name, tablename name, statistics_schemaname name, statistics_name name, "
+     "statistics_owner name, expr text, inherited bool, null_frac float4, avg_width int4, "
+     "n_distinct float4, most_common_vals text[], most_common_freqs float4[], "
+     "histogram_bounds text[], correlation float4, most_common_elems text[], "
+     "most_common_elem_freqs float4[], elem_count_histogram float4[]",
+     kAlwaysEmpty, 0, {}, runtime::Level::k4},
 };
 // clang-format on
 

@@ -9,8 +9,6 @@
 namespace sql {
 namespace {
 
-constexpr int64_t kDefaultTablespace = 1663, kUtf8 = 6;
-
 void FillNamespace(const SessionFacts& session, ViewRows* rows) {
   for (const Object* const schema : session.catalog().schemas()) {
     rows->Add({{"oid", Number(OidOf(*schema))},
@@ -114,6 +112,15 @@ void FillTimeZoneNames(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+void FillTimeZoneAbbreviations(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedZone& zone : ListAbbreviationsAt(session.transaction_start())) {
+    rows->Add(
+        {{"abbrev", Text(zone.abbreviation)},
+         {"utc_offset", Datum(Interval{.microseconds = zone.seconds_east * int64_t{1'000'000}})},
+         {"is_dst", Datum(zone.daylight_saving)}});
+  }
+}
+
 // clang-format off
 constexpr SystemView kServerViews[] = {
     {2615, "pg_catalog", "pg_namespace",
@@ -138,6 +145,9 @@ constexpr SystemView kServerViews[] = {
     {12059, "pg_catalog", "pg_timezone_names",
      "name text, abbrev text, utc_offset interval, is_dst bool",
      FillTimeZoneNames},
+    {12550, "pg_catalog", "pg_timezone_abbrevs",
+     "abbrev text, utc_offset interval, is_dst bool",
+     FillTimeZoneAbbreviations, 0, {}, runtime::Level::k4},
 };
 // clang-format on
 

@@ -421,10 +421,21 @@ void FillCollation(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillAccessMethods(const SessionFacts& session, ViewRows* rows) {
-  rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
+  const auto add = [&](int64_t oid, absl::string_view name, const char* type,
+                       const std::string& handler) {
+    const FunctionLibrary::List found = LibraryOf(&session.catalog()).Named("pg_catalog", handler);
+    rows->Add({{"oid", Number(oid)},
+               {"amname", Text(name)},
+               {"amtype", Datum(type)},
+               {"amhandler", Number(found.empty() ? 0 : found.front()->oid)}});
+  };
+  add(kHeap, "heap", "t", "heap_tableam_handler");
   for (const AccessMethod& method : AccessMethods()) {
     if (SchemaOfMember(session.catalog(), method.extension).empty()) continue;
-    rows->Add({{"oid", Number(method.oid)}, {"amname", Text(method.name)}, {"amtype", Datum("i")}});
+    const absl::string_view stem = method.method == IndexMethod::kBtree    ? "bt"
+                                   : method.method == IndexMethod::kSpgist ? "spg"
+                                                                           : method.name;
+    add(method.oid, method.name, "i", absl::StrCat(stem, "handler"));
   }
 }
 

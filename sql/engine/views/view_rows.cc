@@ -6,6 +6,7 @@
 #include "runtime/base/check.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/types/containers/array_shape.h"
+#include "sql/engine/types/plain_values.h"
 
 namespace sql {
 namespace {
@@ -50,10 +51,13 @@ ViewRows::ViewRows(const Catalog* catalog, const ViewRequest* request)
     : catalog_(*catalog),
       request_(*request),
       view_(*request->view),
+      wants_xmin_(HasCatalogXmin(view_) &&
+                  (request->columns == nullptr ||
+                   std::ranges::count(*request->columns, view_.columns.size() - 1) > 0)),
       found_(LookUp(*catalog, *request)) {
   for (const Column& column : view_.columns) {
     positions_.emplace(column.name, blank_.size());
-    // The hidden column is `tableoid`, which holds the view's own OID.
+    // The hidden column `tableoid` holds the view's own OID.
     const Datum blank = view_.schema == "information_schema" ? Datum() : BlankOf(column.type);
     blank_.push_back(column.hidden ? Number(OidOf(view_)) : blank);
   }
@@ -77,8 +81,35 @@ std::vector<const Table*> ViewRows::ListedObjects() const {
 }
 
 bool ViewRows::Wants(std::string_view column) const {
-  return request_.columns == nullptr ||
+  return request_.columns == nullptr || wants_xmin_ ||
          std::ranges::count(*request_.columns, positions_.at(column)) > 0;
+}
+
+// The catalog does not store who changed a row. So its xmin is a hash of its values, and of the
+// revision of the object that it describes. As in PostgreSQL, new statistics do not change it.
+Datum ViewRows::XminOf(const Row& row) const {
+  constexpr uint64_t kFirstXid = 3;
+  constexpr uint64_t kXids = (uint64_t{1} << 31) - kFirstXid;
+  size_t hash = 0;
+  for (size_t i = 0; i < row.size(); ++i) {
+    const Column& column = view_.columns[i];
+    if (row[i].is_null() || column.name == "reltuples" || column.name == "relpages" ||
+        column.name == "relallvisible")
+      continue;
+    hash = ExtendKeyHash(hash + i, Hash(column.type, row[i]));
+  }
+  if (view_.columns.front().type.id == TypeId::kOid && !row.front().is_null()) {
+    const auto oid = static_cast<uint32_t>(row.front().integer());
+    const Object* object = FindObject(catalog_, oid).table;
+    if (object == nullptr) object = catalog_.Find(ObjectId(oid));
+    if (object != nullptr) hash = ExtendKeyHash(hash, MixBits(object->revision));
+  }
+  return Number(static_cast<int64_t>(kFirstXid + MixBits(hash) % kXids));
+}
+
+std::vector<Row> ViewRows::Take() {
+  for (size_t i = 0; wants_xmin_ && i < rows_.size(); ++i) rows_[i].back() = XminOf(rows_[i]);
+  return std::move(rows_);
 }
 
 void ViewRows::AddAll(std::vector<Row> rows) { std::ranges::move(rows, std::back_inserter(rows_)); }

@@ -54,12 +54,15 @@ class ViewRows {
   void Amend(std::initializer_list<Field> fields);
   // Adds rows that have all columns, in order.
   void AddAll(std::vector<Row> rows);
-  std::vector<Row> Take() { return std::move(rows_); }
+  std::vector<Row> Take();
 
  private:
+  Datum XminOf(const Row& row) const;
+
   const Catalog& catalog_;
   const ViewRequest& request_;
   const Table& view_;
+  const bool wants_xmin_;
   ViewLookup::Objects found_;
   std::map<std::string_view, size_t> positions_;
   Row blank_;

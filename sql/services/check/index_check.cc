@@ -71,8 +71,8 @@ Task<absl::Status> IndexCheck::FollowMoves(std::vector<Expected>* expected) {
   if (!index_.of_vectors() || expected->empty()) co_return absl::OkStatus();
   const VectorIndex index(table_, index_);
   if (grown_ == nullptr) {
-    const absl::StatusOr<GrownLeavesPtr> read =
-        co_await ReadGrownLeaves(subject_.snapshot, RowLock::kPlain, &index, /*cache=*/nullptr);
+    const absl::StatusOr<GrownLeavesPtr> read = co_await ReadGrownLeaves(
+        subject_.snapshot, {.lock = RowLock::kPlain}, &index, /*cache=*/nullptr);
     if (!read.ok() && !absl::IsDataLoss(read.status())) co_return read.status();
     if (!read.ok())
       subject_.problems->Add(&table_, OfIndex(table_, index_, "", "its leaves cannot be read"));

@@ -6,10 +6,13 @@
 #include <bit>
 #include <cmath>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "runtime/base/random.h"
+#include "sql/engine/exec/scan/entry_bounds.h"
+#include "sql/engine/exec/scan/scan_program.h"
 #include "sql/engine/expression/batches/simd_loops.h"
 #include "sql/engine/expression/vectors/clustering.h"
 #include "sql/engine/expression/vectors/distances.h"
@@ -95,8 +98,8 @@ void CheckLowerBounds(const char* operator_class, int dimensions, float offset, 
       const std::vector<float> wanted = i % 10 == 0 ? row : draw();
       VectorTarget target = *VectorTarget::Of(&entries, datum(wanted));
       std::string stored;
-      target.Enter(entries.Place(datum(row), &stored));
-      ASSERT_LE(target.LeastDistance(stored), TrueDistance(entries.metric(), row, wanted))
+      const LeafTarget& from_home = target.From(entries.Place(datum(row), &stored));
+      ASSERT_LE(from_home.LeastDistance(stored), TrueDistance(entries.metric(), row, wanted))
           << operator_class << " " << dimensions << " " << offset << " " << scale;
     }
   }
@@ -111,6 +114,37 @@ TEST(VectorIndexTest, EntriesNeverOverstateADistance) {
       CheckLowerBounds(name, dimensions, 1, 1e12F);
     }
   }
+}
+
+TEST(VectorIndexTest, AnotherNodeComputesTheSameBounds) {
+  runtime::Random random(3);
+  const auto draw = [&] {
+    return *Embedding::Dense(DrawPoint(9, &random)).ToDatum(TypeId::kVector);
+  };
+  Table table;
+  table.columns.emplace_back().type = {.id = TypeId::kVector, .modifier = 9};
+  Index index;
+  index.method = IndexMethod::kHnsw;
+  index.columns = {{.operator_class = "vector_ip_ops"}};
+  const VectorIndex entries(table, index);
+  VectorTarget target = *VectorTarget::Of(&entries, draw());
+  std::string stored;
+  const LeafTarget& from_home = target.From(entries.Place(draw(), &stored));
+  const size_t leaf = GrownLeaves::kFirstNumber;
+  const txn::Key prefix = entries.PrefixOf(leaf);
+  const txn::ScannedRow of_other_home{prefix + "b", VectorIndex::HomeEntry{1, stored}.Moved()};
+  const std::string bytes = EntryBounds(prefix.size(), {from_home}, 1e9).ToBytes();
+  const std::vector<txn::ScannedRow> output =
+      (*ScanProgram::Read(bytes))
+          ->Run({{prefix + "a", VectorIndex::HomeEntry{0, stored}.Moved()}, of_other_home});
+  ASSERT_EQ(output.size(), 2);
+  EXPECT_EQ(output[0], of_other_home);
+  std::map<std::string, double> bounds;
+  const auto note = [&](double least, absl::string_view row) { bounds[std::string(row)] = least; };
+  EXPECT_EQ(*EntryBounds::Unpack(output[1].value, note), 1);
+  EXPECT_EQ(bounds, (std::map<std::string, double>{{"a", from_home.LeastDistance(stored)}}));
+  for (size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(ScanProgram::Read(bytes.substr(0, size)).ok());
 }
 
 TEST(VectorIndexTest, ASampleKeepsToItsMemory) {

@@ -191,9 +191,11 @@ class Trust(OnNode):
 
     def test_no_namesake_fills_in_for_an_unknown_view_or_function(self):
         self.ask("eve", "CREATE VIEW pg_hba_file_rules AS SELECT 7;"
-                        "CREATE FUNCTION pg_ls_waldir() RETURNS int RETURN 7")
+                        "CREATE FUNCTION pg_ls_waldir() RETURNS int RETURN 7;"
+                        "CREATE FUNCTION pg_control_init() RETURNS int RETURN 7")
         for text, error in [("TABLE pg_hba_file_rules", psycopg2.errors.UndefinedTable),
-                            ("SELECT pg_ls_waldir()", psycopg2.errors.UndefinedFunction)] * 3:
+                            ("SELECT pg_ls_waldir()", psycopg2.errors.FeatureNotSupported),
+                            ("SELECT pg_control_init()", psycopg2.errors.UndefinedFunction)] * 3:
             self.assertEqual(7, self.ask("eve", text))
             with self.assertRaises(error):
                 self.ask("isochron", text)

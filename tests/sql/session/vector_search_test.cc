@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
@@ -93,6 +94,13 @@ class GrowingVectors {
     FinishChanges();
   }
 
+  // Returns whether the statement had to wait for a lock. It has no effect then.
+  bool Waits(const std::string& text) {
+    const absl::Status status = cluster_.Run("1", "SET lock_timeout = '2s';" + text).status();
+    CHECK(status.ok() || ReportOf(status).sqlstate == "55P03") << status;
+    return !status.ok();
+  }
+
   // Returns what went wrong, or nothing.
   std::string Problems() {
     const std::string found = Ask("SELECT * FROM isochron.check() LIMIT 3");
@@ -167,7 +175,7 @@ TEST(VectorSearchTest, AnOldSnapshotChangesRowsWhoseEntriesHaveMoved) {
   EXPECT_EQ(table.Problems(), "");
 }
 
-TEST(VectorSearchTest, StepsGoAroundAnOpenWriterAndGiveWayToAnOpenSearch) {
+TEST(VectorSearchTest, StepsGoAroundAnOpenWriterAndGiveWayToASearchThatLocks) {
   GrowingVectors table;
   table.Ask(table.Insertion(1100));
   table.Ask("BEGIN; DELETE FROM items WHERE id IN (5, 700)", "open");
@@ -175,11 +183,45 @@ TEST(VectorSearchTest, StepsGoAroundAnOpenWriterAndGiveWayToAnOpenSearch) {
   table.Ask("COMMIT", "open");
   const size_t version = table.Settle().next_number;
   table.Ask(table.Insertion(300));
-  table.Ask("BEGIN; SELECT FROM items ORDER BY v <-> '[1,1,1]' LIMIT 1", "open");
+  table.Ask("BEGIN; SELECT FROM items ORDER BY v <-> '[1,1,1]' LIMIT 1 FOR SHARE", "open");
   EXPECT_EQ(table.Settle().next_number, version);
   table.Ask("COMMIT", "open");
   EXPECT_GT(table.Settle().next_number, version);
   EXPECT_EQ(table.Problems(), "");
+}
+
+TEST(VectorSearchTest, AnOpenSearchStopsNeitherInsertsNorSteps) {
+  GrowingVectors table;
+  table.Ask(table.Insertion(1100));
+  const size_t version = table.Settle().next_number;
+  table.Ask("BEGIN; INSERT INTO items VALUES (0, '[1,1,1]')", "open");
+  EXPECT_EQ(table.Ask("SELECT id FROM items ORDER BY v <-> '[1,1,1]' LIMIT 1", "open"), "0");
+  table.Ask("SELECT FROM items ORDER BY v <-> '[0,0,0]' LIMIT 1", "open");
+  EXPECT_FALSE(table.Waits(table.Insertion(300)));
+  EXPECT_GT(table.Settle().next_number, version);
+  table.Ask("COMMIT", "open");
+  EXPECT_EQ(table.Problems(), "");
+}
+
+TEST(VectorSearchTest, AnOpenSearchKeepsItsResultTrue) {
+  tests::WalkSeeds(1, [](uint64_t seed) -> std::string {
+    GrowingVectors table(seed);
+    table.Ask(table.Insertion(1100));
+    table.Settle();
+    const std::string found =
+        table.Ask("BEGIN; SELECT id FROM items ORDER BY v <-> '[0,0,0]' LIMIT 1", "open");
+    if (!table.Waits("DELETE FROM items WHERE id = " + found))
+      return "SC-VECTORS: a row that a search has returned is not locked";
+    const std::string search =
+        "SELECT id FROM items WHERE id % 5000 NOT BETWEEN 2 AND 4999 ORDER BY v <-> '[0,0,0]' "
+        "LIMIT 2";
+    if (!absl::StrContains(table.Ask("EXPLAIN " + search), "Nearest By")) return "no index is used";
+    if (table.Ask(search, "open") != "1") return "the search finds other rows";
+    if (!table.Waits("INSERT INTO items VALUES (5000, '[9,9,9]')"))
+      return "SC-VECTORS: a search has found too few rows, and another can be added";
+    table.Ask("COMMIT", "open");
+    return table.Problems();
+  });
 }
 
 TEST(VectorSearchTest, EqualVectorsComeToRestAndEmptyLeavesDisappear) {

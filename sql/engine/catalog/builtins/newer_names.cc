@@ -22,8 +22,7 @@ namespace {
 constexpr char kAbsentRelations[] =
     "pg_backend_memory_contexts pg_config pg_hba_file_rules pg_ident_file_mappings pg_largeobject "
     "pg_shmem_allocations pg_stat_recovery_prefetch pg_stat_xact_all_tables "
-    "pg_stat_xact_sys_tables pg_stat_xact_user_tables pg_statistic pg_statistic_ext_data "
-    "pg_stats_ext_exprs pg_timezone_abbrevs";
+    "pg_stat_xact_sys_tables pg_stat_xact_user_tables pg_statistic";
 
 // The owner of a schema can replace all that a user takes from it anyway. But a monitoring tool
 // takes only names with "pg_", and "$user" puts a schema on the path that nobody has chosen.

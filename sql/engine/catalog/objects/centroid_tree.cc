@@ -26,12 +26,14 @@ std::string CentroidTree::Encode() const {
   return bytes;
 }
 
-absl::StatusOr<std::shared_ptr<const CentroidTree>> CentroidTree::Decode(std::string bytes) {
+absl::StatusOr<std::shared_ptr<const CentroidTree>> CentroidTree::Decode(std::string bytes,
+                                                                         std::string measure) {
   const auto malformed = [] {
     return absl::DataLossError("the centroids of an index are malformed");
   };
   auto tree = std::make_shared<CentroidTree>();
   tree->stored = std::move(bytes);
+  tree->measure = std::move(measure);
   storage::Decoder in(tree->stored);
   const uint64_t dimensions = in.TakeVarint();
   if (dimensions == 0 || dimensions > in.rest().size()) return malformed();

@@ -31,15 +31,17 @@ struct CentroidTree {
 
   // Encode() rounds the centroids of the leaves, so an index may use only a decoded tree.
   std::string Encode() const;
-  static absl::StatusOr<std::shared_ptr<const CentroidTree>> Decode(std::string bytes);
+  static absl::StatusOr<std::shared_ptr<const CentroidTree>> Decode(std::string bytes,
+                                                                    std::string measure = {});
 
   size_t dimensions() const { return branches.front().centroid.size(); }
 
   std::vector<Branch> branches;  // There is at least one, and each has a leaf.
   std::vector<Leaf> leaves;
-  // Decode() sets these two.
+  // Decode() sets these three.
   uint64_t rows = 0;
   std::string stored;
+  std::string measure;  // The RecallMeasure of the build, or nothing.
 };
 
 }  // namespace sql

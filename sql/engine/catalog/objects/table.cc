@@ -88,6 +88,13 @@ std::vector<size_t> Table::IdentifyingColumns() const {
   return positions;
 }
 
+const Index* Table::FindPrimaryKey() const {
+  if (indexes.empty()) return nullptr;
+  if (!columns[primary().columns.front().column].hidden) return &primary();
+  const auto found = std::ranges::find(indexes, true, &Index::deferrable_primary_key);
+  return found != indexes.end() ? &*found : nullptr;
+}
+
 const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
   const auto listed = [this, &ids](const IndexColumn& key) {
     return std::ranges::count(ids, columns[key.column].id) > 0;

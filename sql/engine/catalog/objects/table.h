@@ -142,6 +142,9 @@ struct Index {
   std::shared_ptr<const CentroidTree> centroids = {};
   // For a vector index: the parameters of WITH, such as `lists`, in their written order.
   std::vector<std::pair<std::string, uint32_t>> parameters = {};
+  // Rows cannot share a stored key even for a moment. So such a key is a deferrable UNIQUE
+  // constraint under another name, and the table's primary index is on row ids.
+  bool deferrable_primary_key = false;
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -346,6 +349,8 @@ struct Table : Object, TableStorage {
 
   // Only stored tables have indexes.
   const Index& primary() const { return indexes.front(); }
+  // Returns the index of the PRIMARY KEY that clients see, or null.
+  const Index* FindPrimaryKey() const;
   // Whether the entries of one of the table's indexes lie among the rows of another table.
   bool SharesRange(const Index& index) const {
     return index.interleave_depth > 0 || (interleave_in && index.id == primary().id);

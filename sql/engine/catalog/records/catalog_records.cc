@@ -149,6 +149,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_invalid(index.invalid);
   out->set_interleave_depth(index.interleave_depth);
   out->set_across_partitions(index.across_partitions);
+  out->set_deferrable_primary_key(index.deferrable_primary_key);
 }
 
 void EncodeBody(const Table& table, proto::Table* out) {
@@ -340,6 +341,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
   index.invalid = in.invalid();
   index.interleave_depth = in.interleave_depth();
   index.across_partitions = in.across_partitions();
+  index.deferrable_primary_key = in.deferrable_primary_key();
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));

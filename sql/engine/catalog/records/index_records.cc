@@ -23,7 +23,10 @@ void EncodeIndexLists(const Index& index, isochron::sql::Index* out) {
     out_library->set_part(library.part);
     out_library->set_fingerprint(library.fingerprint);
   }
-  if (index.centroids != nullptr) out->set_centroids(index.centroids->stored);
+  if (index.centroids != nullptr) {
+    out->set_centroids(index.centroids->stored);
+    out->set_recall(index.centroids->measure);
+  }
   for (const auto& [name, value] : index.parameters) {
     isochron::sql::IndexParameter* const out_parameter = out->add_parameters();
     out_parameter->set_name(name);
@@ -48,7 +51,7 @@ absl::Status DecodeIndexLists(const isochron::sql::Index& in, Index* index) {
         {static_cast<KeyLibrary::Kind>(library.kind()), library.part(), library.fingerprint()});
   }
   if (!in.centroids().empty()) {
-    ASSIGN_OR_RETURN(index->centroids, CentroidTree::Decode(in.centroids()));
+    ASSIGN_OR_RETURN(index->centroids, CentroidTree::Decode(in.centroids(), in.recall()));
   }
   for (const isochron::sql::IndexParameter& parameter : in.parameters())
     index->parameters.emplace_back(parameter.name(), parameter.value());

@@ -145,6 +145,10 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k3, "Extension", 1, 5},
     {Level::k3, "Member", 1, 2},
     {Level::k3, "Dumped", 1, 2},
+
+    // Release 0.4.0.
+    {Level::k4, "Index", 92, 92, runtime::feature::kMeasuredRecall.name},
+    {Level::k4, "Index", 93, 93, "a deferrable primary key"},
 });
 
 // Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.

@@ -267,7 +267,8 @@ absl::Status Apply(const AlterTable::SetNotNull& action, Table* table, Editor* /
   table->columns[position].not_null = action.not_null;
   if (action.not_null || table->is_type()) return absl::OkStatus();
   RETURN_IF_ERROR(RefuseIdentity(*table, table->columns[position]));
-  if (!HasKeyColumn(table->primary(), position)) return absl::OkStatus();
+  const Index* const key = table->FindPrimaryKey();
+  if (key == nullptr || !HasKeyColumn(*key, position)) return absl::OkStatus();
   return Error(sqlstate::kInvalidTableDefinition, "column ", Quoted(action.column),
                " is in a primary key");
 }

@@ -53,7 +53,7 @@ class InheritedAlteration {
     if (action.constraint.kind != syntax::Constraint::Kind::kPrimaryKey)
       return PassDownChecksFrom(checks);
     return ForEachDescendant([this](Table* below) {
-      for (const IndexColumn& key : table_.primary().columns)
+      for (const IndexColumn& key : table_.FindPrimaryKey()->columns)
         below->columns[*below->FindColumn(table_.columns[key.column].name)].not_null = true;
       return absl::OkStatus();
     });

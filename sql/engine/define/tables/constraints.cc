@@ -59,6 +59,11 @@ absl::StatusOr<std::vector<ColumnId>> ReferencedColumns(const Table& parent,
                                                         const std::vector<std::string>& names) {
   ASSIGN_OR_RETURN(std::vector<ColumnId> columns, ForeignKeyColumns(parent, names));
   if (columns.empty()) {
+    if (const Index* const key = parent.FindPrimaryKey(); key != nullptr && key->deferrable()) {
+      return Error(sqlstate::kNotInPrerequisiteState,
+                   "cannot use a deferrable primary key for referenced table ",
+                   Quoted(parent.name));
+    }
     if (!HasPrimaryKey(parent)) {
       return Error(sqlstate::kUndefinedObject, "there is no primary key for referenced table ",
                    Quoted(parent.name));

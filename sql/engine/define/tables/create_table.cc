@@ -264,9 +264,12 @@ absl::Status SetInterleaveParent(const syntax::CreateTable& written, Table* tabl
 absl::Status DefineConstraints(const syntax::CreateTable& written,
                                const std::vector<TableCopier>& copiers, Table* table,
                                Editor* editor) {
-  const auto add_all = [&](Constraint::Kind kind) -> absl::Status {
+  // A deferrable primary key has a secondary index, so it waits until the table has a primary one.
+  const auto add_all = [&](Constraint::Kind kind, bool deferrable_key = false) -> absl::Status {
     for (const Constraint& constraint : written.constraints) {
-      if (constraint.kind != kind || RepeatsKey(constraint, *table)) continue;
+      if (constraint.kind != kind || RepeatsKey(constraint, *table) ||
+          (kind == Constraint::Kind::kPrimaryKey && constraint.timing.deferrable != deferrable_key))
+        continue;
       RETURN_IF_ERROR(AddConstraint(constraint, table, editor));
     }
     return absl::OkStatus();
@@ -278,6 +281,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyPrimaryKey());
   if (table->indexes.empty()) RETURN_IF_ERROR(UseRowIds(table, editor));
   RETURN_IF_ERROR(SetInterleaveParent(written, table, editor));
+  RETURN_IF_ERROR(add_all(Constraint::Kind::kPrimaryKey, /*deferrable_key=*/true));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kUnique));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kExclusion));
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyIndexesAndChecks());

@@ -83,7 +83,7 @@ absl::Status SetPrimaryIndex(Index index, Table* table, Editor* editor) {
 
 // Gives the index its id and, if it has none, its name.
 absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
-  if (primary && HasPrimaryKey(*table)) {
+  if (primary && table->FindPrimaryKey() != nullptr) {
     return Error(sqlstate::kInvalidTableDefinition, "multiple primary keys for table ",
                  Quoted(table->name), " are not allowed");
   }
@@ -101,7 +101,11 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
   RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, index.name));
   if (index.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, index.name));
   if (index.id == IndexId()) index.id = TakeIndexId(table);
-  if (primary) return SetPrimaryIndex(std::move(index), table, editor);
+  if (primary) {
+    if (!index.deferrable()) return SetPrimaryIndex(std::move(index), table, editor);
+    for (const IndexColumn& key : index.columns) table->columns[key.column].not_null = true;
+    index.deferrable_primary_key = true;
+  }
   table->indexes.push_back(std::move(index));
   return absl::OkStatus();
 }
@@ -322,9 +326,8 @@ absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* in
 
 absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* editor) {
   const bool primary = written.kind == syntax::Constraint::Kind::kPrimaryKey;
-  if (written.timing.deferrable && (primary || !written.using_index.empty())) {
-    return NotSupported(primary ? "a deferrable primary key" : "DEFERRABLE with USING INDEX");
-  }
+  if (written.timing.deferrable && !written.using_index.empty())
+    return NotSupported("DEFERRABLE with USING INDEX");
   ASSIGN_OR_RETURN(Index index, written.using_index.empty()
                                     ? KeyOnColumns(written, primary, *table)
                                     : TakeIndexForKey(written.using_index, table));
@@ -398,9 +401,9 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   for (size_t& column : copy.include) {
     ASSIGN_OR_RETURN(column, RequireColumn(*table, source.columns[column].name));
   }
-  const bool primary = &index == &source.primary();
+  const bool primary = &index == source.FindPrimaryKey();
   RETURN_IF_ERROR(AddIndex(std::move(copy), primary, table, editor));
-  return (primary ? table->primary() : table->indexes.back()).name;
+  return (primary ? *table->FindPrimaryKey() : table->indexes.back()).name;
 }
 
 absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {

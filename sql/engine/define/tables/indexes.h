@@ -13,7 +13,7 @@ namespace sql::define {
 
 Deferral DeferralOf(const syntax::Deferrability& timing);
 bool HasKeyColumn(const Index& index, size_t column);
-// Whether the table has a declared primary key rather than a hidden row id.
+// Whether rows are stored by a declared primary key rather than by a hidden row id.
 bool HasPrimaryKey(const Table& table);
 absl::Status CheckKeyType(const Type& type);
 // Checks the expression of an index column, and gives the column its type.

@@ -106,7 +106,7 @@ bool AreEqualIndexes(const Editor& editor, const Table& parent, const Index& ori
          index.deferral == original.deferral &&
          (!table.partitioning || index.across_partitions == original.across_partitions) &&
          index.interleave_depth == original.interleave_depth &&
-         (&original != &parent.primary() || &index == &table.primary()) &&
+         (&original != parent.FindPrimaryKey() || &index == table.FindPrimaryKey()) &&
          ShapeOf(editor, parent, original) == ShapeOf(editor, table, index);
 }
 

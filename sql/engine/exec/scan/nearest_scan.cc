@@ -17,10 +17,12 @@
 #include "absl/strings/numbers.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/exec/scan/entry_bounds.h"
 #include "sql/engine/exec/scan/index_reader.h"
 #include "sql/engine/exec/scan/inverted_scan.h"
 #include "sql/engine/exec/usage_tally.h"
 #include "sql/engine/exec/vector_upkeep.h"
+#include "sql/engine/expression/vectors/recall.h"
 #include "sql/engine/expression/vectors/vector_index.h"
 #include "sql/engine/types/internal_error.h"
 #include "storage/key_encoding.h"
@@ -34,20 +36,28 @@ namespace {
 // A search holds about this number of keys at most. For a higher LIMIT it reads the whole table.
 constexpr size_t kNearestCandidatesMax = 64 << 10;
 
-// Returns the number of leaves that the session's settings ask a search to read at least.
-size_t LeavesToSearch(const Index& index, size_t leaves, const SessionFacts& session) {
-  constexpr size_t kDefaultLeaves = 16;
-  constexpr size_t kDefaultEfSearch = 40;
-  constexpr size_t kDefaultLists = 100;
-  const bool is_hnsw = index.method == IndexMethod::kHnsw;
-  size_t effort = 0;
-  if (!absl::SimpleAtoi(session.Setting(is_hnsw ? "hnsw.ef_search" : "ivfflat.probes").value_or(""),
-                        &effort))
-    return kDefaultLeaves;
-  if (is_hnsw) return std::max<size_t>(1, effort * kDefaultLeaves / kDefaultEfSearch);
-  const size_t lists = index.parameters.empty() ? kDefaultLists : index.parameters.front().second;
-  return std::max(kDefaultLeaves, leaves * effort / lists);
-}
+// What the session's settings ask a search to read.
+struct SearchEffort {
+  static SearchEffort Of(const Index& index, const SessionFacts& session) {
+    constexpr double kDefaultEfSearch = 40;
+    constexpr double kDefaultLists = 100;
+    const bool is_hnsw = index.method == IndexMethod::kHnsw;
+    double effort = 0;
+    if (!absl::SimpleAtod(
+            session.Setting(is_hnsw ? "hnsw.ef_search" : "ivfflat.probes").value_or(""), &effort))
+      return {};
+    if (is_hnsw) return {.of_measure = effort / kDefaultEfSearch};
+    return {.of_all = effort /
+                      (index.parameters.empty() ? kDefaultLists : index.parameters.front().second)};
+  }
+  size_t Leaves(size_t measured, size_t all) const {
+    return static_cast<size_t>(std::max(
+        {1.0, of_measure * static_cast<double>(measured), of_all * static_cast<double>(all)}));
+  }
+
+  double of_measure = 1;
+  double of_all = 0;
+};
 
 class NearestScanCursor final : public Cursor {
  public:
@@ -56,17 +66,19 @@ class NearestScanCursor final : public Cursor {
         table_plan_(OnWholeTable(*plan)),
         context_(*context),
         reader_(&table_plan_, context, /*counted=*/plan),
-        index_(*plan->table, *plan->index) {}
+        index_(*plan->table, *plan->index),
+        takes_hints_(plan->lock == RowLock::kPlain &&
+                     context->rows->isolation() == Isolation::kSerializable) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!target_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { Begin(); }));
     if (table_scan_ != nullptr) co_return co_await table_scan_->Next();
-    if (grown_ == nullptr) CO_RETURN_IF_ERROR(co_await RankLeaves());
     while (true) {
+      if (walk_.grown == nullptr) CO_RETURN_IF_ERROR(co_await RankLeaves());
       std::vector<txn::Key> keys;
       if (!reader_.has_more()) {
         while (ChooseLeaves()) CO_RETURN_IF_ERROR(co_await ReadEntries());
-        if (candidates_.empty()) break;
+        if (walk_.candidates.empty() && !BeginAgainWithLocks()) break;
         keys = TakeCandidates();
         if (keys.empty()) continue;
       }
@@ -81,20 +93,31 @@ class NearestScanCursor final : public Cursor {
 
  private:
   static constexpr size_t kFetchRowsMax = 256;
-  static constexpr size_t kLeavesAtOnce = 32;
   // A search that needs many rows must look further. These entries cost about as much as one row.
   static constexpr size_t kEntriesPerFetch = 32;
   static constexpr double kNoCutoff = std::numeric_limits<double>::infinity();
 
+  // Leaves with consecutive numbers, which one scan reads.
   struct Unread {
-    size_t leaf = 0;
+    std::vector<size_t> leaves;
     txn::KeyRange range;
   };
   struct Candidate {
     double least_distance = 0;
-    txn::Key entry;
+    txn::Key row;
 
     friend auto operator<=>(const Candidate&, const Candidate&) = default;
+  };
+  // One walk through the leaves.
+  struct Walk {
+    std::optional<runtime::Timestamp> hints_at;  // Set if it reads entries without locks.
+    GrownLeavesPtr grown;
+    RecallMeasure measure;
+    std::map<size_t, uint64_t> leaves;  // Those that were chosen so far, with their entries.
+    std::vector<Unread> unread;
+    bool has_read_nulls = false;
+    std::vector<Candidate> candidates;  // In no order.
+    uint64_t entries = 0;
   };
 
   void Begin() {
@@ -107,16 +130,30 @@ class NearestScanCursor final : public Cursor {
       return;
     }
     wanted_rows_ = static_cast<size_t>(count.integer());
+    effort_ = SearchEffort::Of(*plan_.index, *context_.session);
+  }
+
+  RowRead ReadOfIndex(RowRead::Kind kind, RowLock lock) {
+    return {.kind = kind, .lock = lock, .hints_at = takes_hints_ ? &walk_.hints_at : nullptr};
   }
 
   Task<absl::Status> RankLeaves() {
-    const SessionFacts& session = *context_.session;
     const RowLock lock = plan_.lock == RowLock::kPlain ? RowLock::kPlain : RowLock::kShared;
-    CO_ASSIGN_OR_RETURN(
-        grown_, co_await ReadGrownLeaves(context_.rows, lock, &index_, session.vector_upkeep()));
-    target_->RankLeaves(*grown_, LeavesToSearch(*plan_.index, index_.leaves(), session),
-                        LeavesToSearch(*plan_.index, grown_->leaves.size(), session));
+    CO_ASSIGN_OR_RETURN(walk_.grown, co_await ReadGrownLeaves(
+                                         context_.rows, ReadOfIndex(RowRead::Kind::kKeys, lock),
+                                         &index_, context_.session->vector_upkeep()));
+    CO_ASSIGN_OR_RETURN(walk_.measure, RecallMeasure::Of(index_.tree(), *walk_.grown));
+    target_->RankLeaves(*walk_.grown);
     co_return absl::OkStatus();
+  }
+
+  // SC-VECTORS: a search may miss a row, but one that ends below its LIMIT says that there are no
+  // more rows. Only locks keep that true.
+  bool BeginAgainWithLocks() {
+    if (!walk_.hints_at || cutoff() != kNoCutoff) return false;
+    takes_hints_ = false;
+    walk_ = {};
+    return true;
   }
 
   double cutoff() const {
@@ -124,78 +161,130 @@ class NearestScanCursor final : public Cursor {
     return value.is_null() ? kNoCutoff : value.real();
   }
 
-  // Returns whether entries must be read before the next fetch. They are then in `unread_`.
+  // Conditions that reject rows, and leaves that have lost rows, make the wanted ones lie as far
+  // away as a larger number of the nearest did when the index was measured.
+  size_t RequiredLeaves() const {
+    const RecallMeasure& measure = walk_.measure;
+    auto nearest = static_cast<double>(std::max(wanted_rows_, fetched_ / 2));
+    if (measure.leaves > 0 && !walk_.leaves.empty()) {
+      const uint64_t expected =
+          std::min<uint64_t>(walk_.leaves.size(), measure.for_ten) * measure.rows / measure.leaves;
+      nearest *=
+          std::max(1.0, static_cast<double>(expected) / static_cast<double>(walk_.entries + 1));
+    }
+    const size_t all = RecallMeasure::LeavesOf(index_.tree(), *walk_.grown);
+    return effort_.Leaves(measure.LeavesFor(nearest, all), all);
+  }
+
+  // Returns whether entries must be read before the next fetch. They are then in `unread`.
   bool ChooseLeaves() {
     const double farthest = cutoff();
-    std::erase_if(candidates_, [&](const Candidate& one) { return one.least_distance > farthest; });
-    if (candidates_.size() >= kNearestCandidatesMax) return false;
-    if (!unread_.empty()) return true;
-    const bool starves = candidates_.empty() && farthest == kNoCutoff;
+    std::erase_if(walk_.candidates,
+                  [&](const Candidate& one) { return one.least_distance > farthest; });
+    if (walk_.candidates.size() >= kNearestCandidatesMax) return false;
+    if (!walk_.unread.empty()) return true;
+    const bool starves = walk_.candidates.empty() && farthest == kNoCutoff;
     const uint64_t wanted = std::max<uint64_t>(kEntriesPerFetch * std::max(wanted_rows_, fetched_),
-                                               starves ? 2 * entries_ : 0);
+                                               starves ? 2 * walk_.entries : 0);
     // If the leaves so far were nearly empty, the next ones are taken to be so too.
-    const uint64_t each = std::max<uint64_t>(
-        1, leaves_.empty() ? index_.PlannedRows() / index_.leaves() : entries_ / leaves_.size());
-    while (target_->has_leaves() && unread_.size() < kLeavesAtOnce &&
-           (target_->has_required_leaves() || entries_ + each * unread_.size() < wanted)) {
-      AddLeaf(leaves_.emplace(target_->TakeLeaf(), 0).first->first);
+    const uint64_t each =
+        std::max<uint64_t>(1, walk_.leaves.empty() ? index_.PlannedRows() / index_.leaves()
+                                                   : walk_.entries / walk_.leaves.size());
+    // A read with locks brings the entries themselves, and not only their bounds.
+    const size_t at_once = context_.bounds_entries && plan_.lock == RowLock::kPlain ? 128 : 32;
+    const size_t required = RequiredLeaves();
+    std::vector<size_t> chosen;
+    while (target_->HasLeaves() && chosen.size() < at_once &&
+           (target_->HasLeaves(required) || walk_.entries + each * chosen.size() < wanted)) {
+      chosen.push_back(walk_.leaves.emplace(target_->TakeLeaf(required), 0).first->first);
     }
-    if (unread_.empty() && starves && !std::exchange(has_read_nulls_, true))
-      AddLeaf(VectorIndex::kNoDistanceLeaf);
-    return !unread_.empty();
+    if (chosen.empty() && starves && !std::exchange(walk_.has_read_nulls, true))
+      chosen.push_back(VectorIndex::kNoDistanceLeaf);
+    std::ranges::sort(chosen);
+    for (const size_t leaf : chosen) AddLeaf(leaf);
+    return !chosen.empty();
   }
+
   void AddLeaf(size_t leaf) {
-    unread_.push_back({leaf, storage::PrefixRange(index_.PrefixOf(leaf))});
+    txn::KeyRange range = storage::PrefixRange(index_.PrefixOf(leaf));
+    if (walk_.unread.empty() || walk_.unread.back().leaves.back() + 1 != leaf) {
+      walk_.unread.push_back({{leaf}, std::move(range)});
+      return;
+    }
+    walk_.unread.back().leaves.push_back(leaf);
+    walk_.unread.back().range.end = std::move(range.end);
+  }
+
+  txn::RowProgramPtr BoundsIn(const std::vector<size_t>& leaves) {
+    // In an index without a tree, all entries of the grown leaves have the home 0.
+    std::vector<LeafTarget> targets;
+    if (leaves.front() >= GrownLeaves::kFirstNumber) targets.push_back(target_->From(0));
+    for (const size_t leaf : leaves) {
+      if (leaf < GrownLeaves::kFirstNumber) targets.push_back(target_->From(leaf));
+    }
+    return std::make_shared<const EntryBounds>(index_.PrefixOf(0).size(), std::move(targets),
+                                               cutoff());
   }
 
   Task<absl::Status> ReadEntries() {
-    constexpr size_t kBytesAtOnce = 8 << 20;
-    std::vector<Unread> asked = std::exchange(unread_, {});
-    std::vector<txn::ScanQuery> queries;
-    queries.reserve(asked.size());
-    for (Unread& one : asked)
-      queries.push_back({.range = std::move(one.range), .bytes_max = kBytesAtOnce / kLeavesAtOnce});
+    constexpr size_t kLeafBytes = 256 << 10;
+    constexpr size_t kBytesAtOnceMin = 4 << 20;
+    constexpr size_t kPageRowsMax = 4096;
+    std::vector<Unread> asked = std::exchange(walk_.unread, {});
     // Writers of different rows of one leaf need not exclude each other.
-    const RowLock lock = IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock;
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                        co_await context_.rows->ScanEach(std::move(queries), lock, nullptr));
-    size_t total = candidates_.size();
-    for (const txn::ScanPage& page : pages) total += page.rows.size();
-    candidates_.reserve(total);
-    for (size_t i = 0; i < pages.size(); ++i) {
-      AddCandidates(asked[i].leaf, &pages[i].rows);
-      if (pages[i].rest) unread_.push_back({asked[i].leaf, *std::move(pages[i].rest)});
+    RowRead read =
+        ReadOfIndex(RowRead::Kind::kScans, IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock);
+    for (auto& [leaves, range] : asked) {
+      read.scans.push_back(
+          {.range = std::move(range),
+           .rows_max = kPageRowsMax,
+           .bytes_max = std::max(kLeafBytes * leaves.size(), kBytesAtOnceMin / asked.size())});
+      if (context_.bounds_entries) read.offered.push_back(BoundsIn(leaves));
+    }
+    CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await context_.rows->Read(std::move(read)));
+    for (size_t i = 0; i < result.pages.size(); ++i) {
+      txn::ScanPage& page = result.pages[i];
+      CO_RETURN_IF_ERROR(AddCandidates(page.rows));
+      if (page.rest) walk_.unread.push_back({std::move(asked[i].leaves), *std::move(page.rest)});
     }
     co_return runtime::CheckInterrupt();
   }
 
-  void AddCandidates(size_t leaf, std::vector<txn::ScannedRow>* entries) {
-    CountFigure(context_, &StepFigures::read, entries->size());
-    if (leaf != VectorIndex::kNoDistanceLeaf) {
-      entries_ += entries->size();
-      leaves_[leaf] += entries->size();
-    }
+  absl::Status AddCandidates(const std::vector<txn::ScannedRow>& page) {
     const double farthest = cutoff();
-    for (txn::ScannedRow& entry : *entries) {
-      const VectorIndex::HomeEntry home = VectorIndex::AtHome(leaf, entry.value);
-      target_->Enter(home.leaf);
-      const double least = target_->LeastDistance(home.value);
-      if (least > farthest) continue;
-      candidates_.push_back({least, std::move(entry.key)});
+    const auto add = [&](double least, absl::string_view row) {
+      if (least > farthest) return;
+      walk_.candidates.push_back({least, txn::Key(row)});
+    };
+    for (const auto& [key, value] : page) {
+      const size_t leaf = index_.LeafOfKey(key);
+      uint64_t entries = 1;
+      if (index_.DescribesLeaves(key)) {
+        ASSIGN_OR_RETURN(entries, EntryBounds::Unpack(value, add));
+      } else {
+        const VectorIndex::HomeEntry home = VectorIndex::AtHome(leaf, value);
+        add(target_->From(home.leaf).LeastDistance(home.value), index_.RowKeyOf(key));
+      }
+      CountFigure(context_, &StepFigures::read, entries);
+      if (leaf == VectorIndex::kNoDistanceLeaf) continue;
+      walk_.entries += entries;
+      walk_.leaves[leaf] += entries;
     }
+    return absl::OkStatus();
   }
 
   // Returns the keys of the next rows to fetch.
   std::vector<txn::Key> TakeCandidates() {
+    std::vector<Candidate>& candidates = walk_.candidates;
     const size_t count =
-        std::min({std::max(wanted_rows_, fetched_), kFetchRowsMax, candidates_.size()});
+        std::min({std::max(wanted_rows_, fetched_), kFetchRowsMax, candidates.size()});
     // Only these are sorted, because the cutoff that they give drops most of the others.
-    std::partial_sort(candidates_.rbegin(), candidates_.rbegin() + static_cast<ptrdiff_t>(count),
-                      candidates_.rend());
+    std::partial_sort(candidates.rbegin(), candidates.rbegin() + static_cast<ptrdiff_t>(count),
+                      candidates.rend());
     std::vector<txn::Key> keys;
     for (size_t i = 0; i < count; ++i) {
-      txn::Key key(index_.RowKeyOf(candidates_.back().entry));
-      candidates_.pop_back();
+      txn::Key key = std::move(candidates.back().row);
+      candidates.pop_back();
       if (!IsRepeated(key)) keys.push_back(std::move(key));
     }
     fetched_ += count;
@@ -203,20 +292,25 @@ class NearestScanCursor final : public Cursor {
   }
 
   // SC-VECTORS: if an entry has moved since the snapshot, and the transaction has then changed its
-  // row, the snapshot still shows the old entry beside the new one.
+  // row, the snapshot still shows the old entry beside the new one. A second walk repeats rows too.
   bool IsRepeated(const txn::Key& row) {
-    return context_.rows->isolation() != Isolation::kSerializable && !taken_.insert(row).second;
+    if (walk_.hints_at || context_.rows->isolation() != Isolation::kSerializable)
+      return !taken_.insert(row).second;
+    return taken_.contains(row);
   }
 
   void ReportImbalance() const {
-    const uint64_t grown_max = grown_->LeafRowsMax();
+    const GrownLeaves& all = *walk_.grown;
+    const uint64_t grown_max = all.LeafRowsMax();
     VectorUpkeep::Changes changes;
-    for (const auto& [leaf, entries] : leaves_) {
-      const GrownLeaves::Leaf* const grown = grown_->Find(leaf);
+    for (const auto& [leaf, entries] : walk_.leaves) {
+      const GrownLeaves::Leaf* const grown = all.Find(leaf);
       if (grown != nullptr ? entries > grown_max || grown->IsDepleted(entries)
-                           : entries > index_.HomeRowsMax(leaf, *grown_))
+                           : entries > index_.HomeRowsMax(leaf, all))
         changes[leaf] = VectorUpkeep::kChangesPerLook;
     }
+    if (walk_.measure.IsOutdated(index_.tree(), all))
+      changes[VectorUpkeep::kMeasure] = VectorUpkeep::kChangesPerLook;
     ReportLeaves(*context_.session, index_, changes);
   }
 
@@ -225,18 +319,15 @@ class NearestScanCursor final : public Cursor {
   ExecutionContext& context_;
   IndexReader reader_;
   const VectorIndex index_;
+  bool takes_hints_;
   // Begin() sets one of these two.
   std::optional<VectorTarget> target_;
   CursorPtr table_scan_;
 
   size_t wanted_rows_ = 0;
-  GrownLeavesPtr grown_;
-  std::map<size_t, uint64_t> leaves_;  // Those that were chosen so far, with their entries.
+  SearchEffort effort_;
+  Walk walk_;
   absl::flat_hash_set<txn::Key> taken_;
-  std::vector<Unread> unread_;
-  bool has_read_nulls_ = false;
-  std::vector<Candidate> candidates_;  // In no order.
-  uint64_t entries_ = 0;
   size_t fetched_ = 0;
 };
 

@@ -10,6 +10,7 @@
 #include "sql/engine/exec/key_table.h"
 #include "sql/engine/exec/scan/block_columns.h"
 #include "sql/engine/exec/scan/column_pack.h"
+#include "sql/engine/exec/scan/entry_bounds.h"
 #include "sql/engine/exec/scan/family_pass.h"
 #include "sql/engine/exec/scan/probe_table.h"
 #include "sql/engine/exec/scan/program_coding.h"
@@ -441,11 +442,23 @@ ScanPassPtr ScanProgram::Begin() const {
 
 // --- Serialization ---
 
+namespace {
+
+// The centroids of a vector index may take megabytes, and no pass needs them.
+std::string EncodeWithoutCentroids(const Table& table) {
+  if (std::ranges::none_of(table.indexes, &Index::of_vectors)) return EncodeDefinition(table);
+  Table plain = table;
+  for (Index& index : plain.indexes) index.centroids = nullptr;
+  return EncodeDefinition(plain);
+}
+
+}  // namespace
+
 std::string ScanProgram::ToBytes() const {
   std::string out;
   storage::AppendVarint(parts_.catalog->tables().size(), &out);
   for (const auto* table : parts_.catalog->tables()) {
-    storage::AppendBytes(EncodeDefinition(*table), &out);
+    storage::AppendBytes(EncodeWithoutCentroids(*table), &out);
   }
   storage::AppendVarint(parts_.table->id.value(), &out);
   storage::AppendVarint(parts_.index->id.value(), &out);
@@ -577,6 +590,7 @@ absl::Status ScanProgram::ReadParent(storage::Decoder* in, Parts* parts) {
 }
 
 absl::StatusOr<txn::RowProgramPtr> ScanProgram::Read(absl::string_view bytes) {
+  if (!bytes.empty() && bytes.front() == EntryBounds::kMark) return EntryBounds::Read(bytes);
   return Guarded([&]() -> absl::StatusOr<txn::RowProgramPtr> {
     ASSIGN_OR_RETURN(Parts parts, ReadParts(bytes));
     if (!parts.sums && parts.filter == nullptr) return InvalidProgram();

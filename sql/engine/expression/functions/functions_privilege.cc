@@ -41,6 +41,9 @@ enum class Inquired : uint8_t {
   kRole,
   kLanguage,
   kParameter,
+  kTablespace,
+  kServer,
+  kWrapper,
 };
 
 struct PrivilegeInquiry {
@@ -61,6 +64,10 @@ constexpr PrivilegeInquiry kInquiries[] = {
     {"pg_has_role", Inquired::kRole, AclKind::kType},
     {"has_language_privilege", Inquired::kLanguage, AclKind::kLanguage, runtime::Level::k2},
     {"has_parameter_privilege", Inquired::kParameter, AclKind::kParameter, runtime::Level::k2},
+    // The kinds of these only say which privileges may be asked for.
+    {"has_tablespace_privilege", Inquired::kTablespace, AclKind::kSchema, runtime::Level::k4},
+    {"has_server_privilege", Inquired::kServer, AclKind::kType, runtime::Level::k4},
+    {"has_foreign_data_wrapper_privilege", Inquired::kWrapper, AclKind::kType, runtime::Level::k4},
 };
 
 // The answer is yes if the role has any one of these.
@@ -208,6 +215,23 @@ absl::StatusOr<Asked> ReadPrivilegeList(const PrivilegeInquiry& inquiry, absl::s
   return asked;
 }
 
+// The only such object is the tablespace pg_default, on which nothing is granted.
+absl::StatusOr<Datum> HasPrivilegeWithoutGrants(Inquired kind, NameOrNumber object,
+                                                const Rights& rights) {
+  if (object.name == nullptr) {
+    constexpr uint32_t kOidOfPgDefault = 1663;
+    const bool exists = kind == Inquired::kTablespace && object.number == kOidOfPgDefault;
+    return exists || rights.is_superuser() ? Datum(rights.is_superuser()) : Datum();
+  }
+  if (kind == Inquired::kTablespace && *object.name == "pg_default")
+    return Datum(rights.is_superuser());
+  const char* const noun = kind == Inquired::kTablespace ? "tablespace"
+                           : kind == Inquired::kServer   ? "server"
+                                                         : "foreign-data wrapper";
+  return SqlError(sqlstate::kUndefinedObject,
+                  absl::StrCat(noun, " \"", *object.name, "\" does not exist"));
+}
+
 absl::StatusOr<Datum> HasPrivilege(const PrivilegeInquiry& inquiry, const Function& self,
                                    const Evaluation& in, Arguments arguments) {
   const auto given = [&](size_t i) -> NameOrNumber {
@@ -220,6 +244,10 @@ absl::StatusOr<Datum> HasPrivilege(const PrivilegeInquiry& inquiry, const Functi
   ASSIGN_OR_RETURN(const ObjectId role,
                    RoleGiven(object > 0 ? given(0) : NameOrNumber{&session.user()}, session));
   const Rights rights(session.catalog(), role);
+  if (kind >= Inquired::kTablespace) {
+    RETURN_IF_ERROR(ReadPrivilegeList(inquiry, arguments[arguments.size() - 1].text()).status());
+    return HasPrivilegeWithoutGrants(kind, given(object), rights);
+  }
   Securables securables;
   ObjectId other;
   if (kind == Inquired::kRole) {

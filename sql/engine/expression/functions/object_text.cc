@@ -273,9 +273,10 @@ std::string ShownConstraint(const Display& display, const CatalogObject& constra
   std::vector<size_t> columns;
   columns.reserve(index->columns.size());
   for (const IndexColumn& part : index->columns) columns.push_back(part.column);
-  return absl::StrCat(index == &table->primary() ? "PRIMARY KEY" : "UNIQUE", NullsClause(*index),
-                      " ", ColumnListText(*table, columns), IncludeClause(*table, *index),
-                      WithClause(*index), DeferralClause(index->deferral));
+  return absl::StrCat(index == table->FindPrimaryKey() ? "PRIMARY KEY" : "UNIQUE",
+                      NullsClause(*index), " ", ColumnListText(*table, columns),
+                      IncludeClause(*table, *index), WithClause(*index),
+                      DeferralClause(index->deferral));
 }
 
 std::string ShownViewQuery(const Display& display, const Table& view) {

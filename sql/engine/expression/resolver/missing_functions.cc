@@ -12,10 +12,8 @@ constexpr char kMissingFunctions[] =
     // These functions of pgstattuple, amcheck and pg_prewarm concern PostgreSQL's pages.
     "pgstatindex pgstatginindex pgstathashindex verify_heapam autoprewarm_dump_now "
     "autoprewarm_start_worker "
-    // These concern the files, the log and the caches of a single PostgreSQL server.
-    "pg_backup_start pg_create_physical_replication_slot pg_ls_dir pg_read_file "
-    "pg_relation_filepath pg_reload_conf pg_switch_wal pg_stat_get_recovery_prefetch "
-    "pg_stat_get_slru pg_stat_get_wal currtid2 "
+    // These concern the log and the pages of a single PostgreSQL server.
+    "pg_stat_get_recovery_prefetch currtid2 "
     // Its twenty numbers are PostgreSQL's internal form of the views pg_stat_progress_*.
     "pg_stat_get_progress_info";
 

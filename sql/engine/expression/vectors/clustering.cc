@@ -1,7 +1,6 @@
 #include "sql/engine/expression/vectors/clustering.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 #include <limits>
 
@@ -98,9 +97,9 @@ absl::StatusOr<std::vector<Points>> GroupByLeaf(const CentroidTree& tree, const 
 std::vector<Points> Balanced(std::vector<Points> groups, size_t size) {
   std::vector<Points> balanced;
   for (Points& group : groups) {
-    if (2 * group.size() > 3 * size) {
+    if (group.size() > 2 * size) {
       for (Points& half : Divide(group, 2)) balanced.push_back(std::move(half));
-    } else if (4 * group.size() > size) {
+    } else if (8 * group.size() > size) {
       balanced.push_back(std::move(group));
     }
   }
@@ -147,6 +146,13 @@ size_t PointSample::bytes() const {
   return points_.empty() ? 0 : points_.size() * SampledBytesOf(points_.front().second.size());
 }
 
+std::vector<FloatSpan> PointSample::points() const {
+  Points points;
+  points.reserve(points_.size());
+  for (const auto& [number, point] : points_) points.emplace_back(point);
+  return points;
+}
+
 void PointSample::Add(std::vector<float> point) {
   const size_t dimensions = point.size();
   const uint64_t number = MixBits(++seen_);
@@ -164,8 +170,7 @@ void PointSample::Add(std::vector<float> point) {
 }
 
 absl::StatusOr<std::shared_ptr<const CentroidTree>> PointSample::Cluster() {
-  constexpr size_t kHeldBackEvery = 6;
-  constexpr size_t kSettlingRounds = 4;
+  constexpr size_t kRounds = 10;
   if (seen_ < kClusteredRowsMin) return nullptr;
   std::ranges::sort(points_);
   // The points that shape the leaves fill them more evenly than others do. So some are held back,
@@ -176,13 +181,16 @@ absl::StatusOr<std::shared_ptr<const CentroidTree>> PointSample::Cluster() {
     (i % kHeldBackEvery == 0 ? held_back : shaping).emplace_back(points_[i].second);
   const size_t leaves =
       std::min(LeavesFor(seen_, shaping.front().size()), points_.size() / kSampledPerLeafMin);
-  std::vector<Points> groups = {shaping};
+  // The points are in a random order. Leaves that start from single points find the small groups of
+  // similar rows, which halving would scatter.
+  std::vector<Points> groups;
+  for (size_t i = 0; i < leaves; ++i) groups.push_back({shaping[i]});
   CentroidTree tree;
-  for (size_t round = 0; round < std::bit_width(leaves) + kSettlingRounds; ++round) {
-    groups = Balanced(std::move(groups), shaping.size() / leaves);
-    if (groups.empty()) break;
+  for (size_t round = 1; !groups.empty(); ++round) {
     tree = TreeOver(groups);
+    if (round == kRounds) break;
     ASSIGN_OR_RETURN(groups, GroupByLeaf(tree, shaping));
+    groups = Balanced(std::move(groups), shaping.size() / leaves);
   }
   ASSIGN_OR_RETURN(const auto rounded, CentroidTree::Decode(tree.Encode()));
   ASSIGN_OR_RETURN(groups, GroupByLeaf(*rounded, held_back));

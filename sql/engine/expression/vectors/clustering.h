@@ -28,6 +28,9 @@ std::vector<std::vector<float>> MeansOfParts(const std::vector<std::vector<float
 // A uniform sample of points of one length. A small sample gives a tree with fewer leaves.
 class PointSample {
  public:
+  // Cluster() uses every so many of points() only to judge the leaves that the others have shaped.
+  static constexpr size_t kHeldBackEvery = 6;
+
   // It takes about `bytes_max` at most, and never much more than 128 MB.
   explicit PointSample(size_t bytes_max = SIZE_MAX) : bytes_max_(bytes_max) {}
 
@@ -36,6 +39,9 @@ class PointSample {
   size_t bytes() const;
   // Returns null for too few points. It may take seconds, and fails at an interrupt.
   absl::StatusOr<std::shared_ptr<const CentroidTree>> Cluster();
+  // The points that it has kept, and the number of all.
+  std::vector<FloatSpan> points() const;
+  uint64_t seen() const { return seen_; }
 
  private:
   size_t bytes_max_;

@@ -52,6 +52,7 @@ struct GrownLeaves {
   size_t next_number = kFirstNumber;  // Every change raises it.
   std::vector<Leaf> leaves;           // By number.
   std::string stored;                 // The argument of DecodeDirectory().
+  std::string measure;                // The RecallMeasure that is stored beside it, or nothing.
 };
 
 using GrownLeavesPtr = std::shared_ptr<const GrownLeaves>;

@@ -184,86 +184,80 @@ std::optional<VectorTarget> VectorTarget::Of(const VectorIndex* index, const Dat
   VectorTarget target;
   target.index_ = index;
   target.point_ = *std::move(point);
-  target.norm_ = vectors::Norm(target.point_);
-  if (index->type_.id == TypeId::kBit) target.bits_ = vectors::PackBits(value.text());
+  target.entered_ = {.metric = index->metric_, .norm = vectors::Norm(target.point_)};
+  if (index->type_.id == TypeId::kBit) target.entered_.bits = vectors::PackBits(value.text());
   return target;
 }
 
-float VectorTarget::DistanceOf(FloatSpan centroid) const {
-  return index_->metric_ == VectorMetric::kInnerProduct
-             ? -vectors::InnerProduct(point_, centroid)
-             : vectors::SquaredDistance(point_, centroid);
+float DistanceToLeaf(VectorMetric metric, FloatSpan point, FloatSpan centroid) {
+  return metric == VectorMetric::kInnerProduct ? -vectors::InnerProduct(point, centroid)
+                                               : vectors::SquaredDistance(point, centroid);
 }
 
 // The two kinds are ranked apart, because a new row may be far from the centroid of its home.
-void VectorTarget::RankLeaves(const GrownLeaves& grown, size_t home_min, size_t grown_min) {
-  Ranking ranking(index_->leaves());
-  for (size_t leaf = 0; index_->tree_ != nullptr && leaf < ranking.size(); ++leaf)
-    ranking[leaf] = {DistanceOf(index_->tree_->leaves[leaf].centroid), leaf};
-  AddLeaves(std::exchange(ranking, {}), home_min);
-  ranking.reserve(grown.leaves.size());
+void VectorTarget::RankLeaves(const GrownLeaves& grown) {
+  const CentroidTree* const tree = index_->tree_;
+  home_ = grown_ = {};
+  home_.left.resize(index_->leaves());
+  for (size_t leaf = 0; tree != nullptr && leaf < home_.left.size(); ++leaf)
+    home_.left[leaf] = {DistanceToLeaf(index_->metric_, point_, tree->leaves[leaf].centroid), leaf};
+  grown_.left.reserve(grown.leaves.size());
   for (const GrownLeaves::Leaf& leaf : grown.leaves)
-    ranking.emplace_back(DistanceOf(*leaf.centroid), leaf.number);
-  AddLeaves(std::move(ranking), grown_min);
-  std::ranges::reverse(required_);
-  std::ranges::make_heap(leaves_, std::greater());
+    grown_.left.emplace_back(DistanceToLeaf(index_->metric_, point_, *leaf.centroid), leaf.number);
+  std::ranges::make_heap(home_.left, std::greater());
+  std::ranges::make_heap(grown_.left, std::greater());
 }
 
-void VectorTarget::AddLeaves(Ranking ranking, size_t required) {
-  std::ranges::make_heap(ranking, std::greater());
-  while (required > 0 && !ranking.empty()) {
-    std::ranges::pop_heap(ranking, std::greater());
-    const auto [distance, leaf] = ranking.back();
-    ranking.pop_back();
-    required_.push_back(leaf);
-    // Equal vectors may fill many leaves, which count as one.
-    if (ranking.empty() || ranking.front().first != distance) --required;
-  }
-  leaves_.insert(leaves_.end(), ranking.begin(), ranking.end());
+bool VectorTarget::HasLeaves(size_t nearest) const {
+  return home_.HasLeaves(nearest) || grown_.HasLeaves(nearest);
 }
 
-size_t VectorTarget::TakeLeaf() {
-  if (has_required_leaves()) {
-    const size_t required = required_.back();
-    required_.pop_back();
-    return required;
-  }
-  std::ranges::pop_heap(leaves_, std::greater());
-  const size_t leaf = leaves_.back().second;
-  leaves_.pop_back();
+size_t VectorTarget::TakeLeaf(size_t nearest) {
+  if (!HasLeaves(nearest)) nearest = SIZE_MAX;
+  const bool from_home = home_.HasLeaves(nearest) &&
+                         (!grown_.HasLeaves(nearest) || home_.left.front() < grown_.left.front());
+  Ranking& ranking = from_home ? home_ : grown_;
+  std::ranges::pop_heap(ranking.left, std::greater());
+  const auto [distance, leaf] = ranking.left.back();
+  ranking.left.pop_back();
+  // Equal vectors may fill many leaves, which count as one.
+  if (ranking.left.empty() || ranking.left.front().first != distance) ++ranking.taken;
   return leaf;
 }
 
-void VectorTarget::Enter(size_t leaf) {
-  if (leaf >= index_->leaves() || std::exchange(entered_, leaf) == leaf) return;
-  if (index_->metric_ != VectorMetric::kInnerProduct) {
-    offset_ = index_->OffsetIn(leaf, point_);
-  } else if (index_->tree_ != nullptr) {
-    const FloatSpan centroid = index_->tree_->leaves[leaf].centroid;
-    centroid_product_ =
-        vectors::InnerProduct(point_, centroid) + kSumErrorMax * norm_ * vectors::Norm(centroid);
+const LeafTarget& VectorTarget::From(size_t home) {
+  if (std::exchange(entered_.home, home) == home) return entered_;
+  if (home >= index_->leaves()) {
+    entered_.point.clear();
+  } else if (index_->metric_ != VectorMetric::kInnerProduct) {
+    entered_.point = index_->OffsetIn(home, point_);
+  } else {
+    entered_.point = point_;
+    if (index_->tree_ == nullptr) return entered_;
+    const FloatSpan centroid = index_->tree_->leaves[home].centroid;
+    entered_.centroid_product = vectors::InnerProduct(point_, centroid) +
+                                kSumErrorMax * entered_.norm * vectors::Norm(centroid);
   }
+  return entered_;
 }
 
 // The bounds follow from the triangle inequality, and from that of Cauchy and Schwarz.
-double VectorTarget::LeastDistance(absl::string_view stored) const {
+double LeafTarget::LeastDistance(absl::string_view stored) const {
   using enum VectorMetric;
   // The entry of a value without a point is empty.
-  if (!entered_ ||
-      stored.size() != (bits_.empty() ? kVectorEntryHeadBytes + point_.size() : bits_.size()))
+  if (stored.size() != (bits.empty() ? kVectorEntryHeadBytes + point.size() : bits.size()))
     return -std::numeric_limits<double>::infinity();
-  const VectorMetric metric = index_->metric_;
-  if (metric == kHamming) return vectors::HammingDistance(bits_, stored);
-  if (metric == kJaccard) return vectors::JaccardDistance(bits_, stored);
+  if (metric == kHamming) return vectors::HammingDistance(bits, stored);
+  if (metric == kJaccard) return vectors::JaccardDistance(bits, stored);
   const auto scale = std::bit_cast<float>(storage::ReadFixed32(&stored[0]));
   const auto error = std::bit_cast<float>(storage::ReadFixed32(&stored[sizeof(float)]));
   const absl::string_view codes = stored.substr(kVectorEntryHeadBytes);
   if (metric == kInnerProduct) {
-    return -(centroid_product_ + vectors::InnerProduct(point_, scale, codes)) -
-           (norm_ + kPointNormMin) * error;
+    return -(centroid_product + vectors::InnerProduct(point, scale, codes)) -
+           (norm + kPointNormMin) * error;
   }
-  const double rounded = metric == kL1 ? vectors::TaxicabDistance(offset_, scale, codes)
-                                       : std::sqrt(vectors::SquaredDistance(offset_, scale, codes));
+  const double rounded = metric == kL1 ? vectors::TaxicabDistance(point, scale, codes)
+                                       : std::sqrt(vectors::SquaredDistance(point, scale, codes));
   const double least = std::max(0.0, rounded * (1 - kSumErrorMax) - error);
   // For vectors of length 1, the cosine distance is half the square of the Euclidean one.
   return metric == kCosine ? least * least / 2 - kSumErrorMax : least;

@@ -56,6 +56,7 @@ class VectorIndex {
   Id id() const { return id_; }
   VectorMetric metric() const { return metric_; }
   size_t dimensions() const;
+  const CentroidTree* tree() const { return tree_; }
   // The number of home leaves, and that of the rows for which they were built.
   size_t leaves() const { return tree_ != nullptr ? tree_->leaves.size() : 1; }
   uint64_t PlannedRows() const;
@@ -65,7 +66,9 @@ class VectorIndex {
   storage::Key PrefixOf(size_t leaf) const;
   storage::Key DirectoryKey() const { return PrefixOf(kAddresses + 1); }
   storage::Key CentroidKey(size_t leaf) const { return PrefixOf(kCentroids + leaf); }
-  // Whether a key of the index is one of those two.
+  storage::Key MeasureKey() const { return PrefixOf(kAddresses + 2); }
+  storage::Key MeasuringLockKey() const { return PrefixOf(kAddresses + 3); }  // It has no row.
+  // Whether a key of the index is one of those.
   bool DescribesLeaves(absl::string_view key) const { return key.size() == prefix_bytes(); }
   // These take the key of an entry.
   size_t LeafOfKey(absl::string_view entry) const;
@@ -105,39 +108,51 @@ class VectorIndex {
   const CentroidTree* tree_;
 };
 
+// Searches read the leaves in the order of this.
+float DistanceToLeaf(VectorMetric metric, FloatSpan point, FloatSpan centroid);
+
+// The target of a search, as the entries of one home leaf need it.
+struct LeafTarget {
+  // The distance operator gives at least this for the row whose entry has the value `stored`.
+  double LeastDistance(absl::string_view stored) const;
+
+  VectorMetric metric = VectorMetric::kL2;
+  size_t home = SIZE_MAX;
+  std::vector<float> point = {};  // The offset from the centroid, except for the inner product.
+  std::string bits = {};          // For a bit string.
+  // These two are for the inner product.
+  double norm = 0;
+  double centroid_product = 0;
+};
+
 class VectorTarget {
  public:
   // Returns nullopt if the value has no point, so that the index cannot help.
   static std::optional<VectorTarget> Of(const VectorIndex* index, const Datum& value);
 
-  // Call it once, before TakeLeaf(). The nearest `home_min` and `grown_min` leaves are *required*.
-  void RankLeaves(const GrownLeaves& grown, size_t home_min, size_t grown_min);
-  // TakeLeaf() returns each leaf once: the required ones, and then the most promising first.
-  bool has_required_leaves() const { return !required_.empty(); }
-  bool has_leaves() const { return has_required_leaves() || !leaves_.empty(); }
-  size_t TakeLeaf();
+  // Call it before TakeLeaf(). The home leaves and the grown ones are ranked apart.
+  void RankLeaves(const GrownLeaves& grown);
+  // Whether a leaf is left that is among the `nearest` of its kind.
+  bool HasLeaves(size_t nearest = SIZE_MAX) const;
+  // Returns each leaf once: first those among the `nearest`, and then the most promising.
+  size_t TakeLeaf(size_t nearest);
 
-  // Call Enter() with the home leaf of the entries that follow.
-  void Enter(size_t leaf);
-  // The distance operator gives at least this for the row whose entry has the value `stored`.
-  double LeastDistance(absl::string_view stored) const;
+  // The result is valid until the next call.
+  const LeafTarget& From(size_t home);
 
  private:
-  using Ranking = std::vector<std::pair<float, size_t>>;  // Distances and leaves.
+  struct Ranking {
+    bool HasLeaves(size_t nearest) const { return !left.empty() && taken < nearest; }
 
-  float DistanceOf(FloatSpan centroid) const;
-  void AddLeaves(Ranking ranking, size_t required);
+    std::vector<std::pair<float, size_t>> left;  // Distances and leaves, as a heap.
+    size_t taken = 0;
+  };
 
   const VectorIndex* index_ = nullptr;
   std::vector<float> point_;
-  double norm_ = 0;
-  std::string bits_;
-  std::vector<size_t> required_;
-  Ranking leaves_;  // The others, as a heap.
-  std::optional<size_t> entered_;
-  // These describe the target from the entered leaf. The inner product uses only the second.
-  std::vector<float> offset_;
-  double centroid_product_ = 0;
+  Ranking home_;
+  Ranking grown_;
+  LeafTarget entered_;
 };
 
 }  // namespace sql

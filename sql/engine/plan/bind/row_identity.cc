@@ -13,6 +13,7 @@
 #include "sql/engine/expression/row_addresses.h"
 #include "sql/engine/plan/attribute.h"
 #include "sql/engine/plan/bind/table_expression.h"
+#include "sql/engine/plan/system_view.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/value_coding.h"
 
@@ -69,13 +70,17 @@ bool HasStoredRows(const Scope::TableEntry& range) {
 
 const Scope::TableEntry* RangeOfSystemColumn(const Scope& scope, const syntax::Name& name) {
   const std::vector<Scope::TableEntry>& all = scope.tables();
+  const auto has_it = [&name](const Scope::TableEntry& one) {
+    return HasStoredRows(one) ||
+           (name.back() == "xmin" && one.relation != nullptr && HasCatalogXmin(*one.relation));
+  };
   const Scope::TableEntry* range = nullptr;
   if (name.size() > 1) {
     range = scope.FindRange(syntax::Name(name.begin(), name.end() - 1));
-  } else if (std::ranges::count_if(all, HasStoredRows) == 1) {
-    range = &*std::ranges::find_if(all, HasStoredRows);
+  } else if (std::ranges::count_if(all, has_it) == 1) {
+    range = &*std::ranges::find_if(all, has_it);
   }
-  return range != nullptr && HasStoredRows(*range) ? range : nullptr;
+  return range != nullptr && has_it(*range) ? range : nullptr;
 }
 
 std::vector<ExpressionPtr> IdentityOfRow(const Binding& binding, const Scope::TableEntry& range) {

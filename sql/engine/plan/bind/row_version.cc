@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/plan/bind/row_identity.h"
+#include "sql/engine/plan/system_view.h"
 #include "sql/engine/types/error.h"
 
 namespace sql {
@@ -33,6 +34,38 @@ const std::array<Function, 3>& VersionFunctions() {
   return *kAll;
 }
 
+absl::Status CopyXmin(const Function&, Arguments arguments, const Evaluation&, Datum* result) {
+  *result = Datum(arguments[0].integer());
+  return absl::OkStatus();
+}
+
+// The catalog keeps no times. A tool fetches the rows that are at most as old as an id that it has
+// saved, so each id counts as new in a query of the catalog.
+absl::Status AgeOfCatalogRow(const Function&, Arguments, const Evaluation&, Datum* result) {
+  *result = Datum(int64_t{0});
+  return absl::OkStatus();
+}
+
+bool ReadsOnlyCatalog(const Scope& scope) {
+  bool any = false;
+  for (const Scope::TableEntry& range : scope.tables()) {
+    if (range.relation == nullptr) continue;
+    if (range.relation->kind != Table::Kind::kSystemView) return false;
+    any = true;
+  }
+  return any;
+}
+
+// These are xmin, which takes the column without a name, and age() in a query of the catalog.
+const std::array<Function, 2>& CatalogVersionFunctions() {
+  const auto make = [](const char* name, TypeId result, PlainBody body) {
+    return Function{.name = name, .arguments = {{TypeId::kXid}}, .result = {result}, .body = body};
+  };
+  static const auto* const kBoth = new std::array{make("xmin", TypeId::kXid, CopyXmin),
+                                                  make("age", TypeId::kInteger, AgeOfCatalogRow)};
+  return *kBoth;
+}
+
 }  // namespace
 
 std::optional<VersionFact> VersionFactOf(const Function& function) {
@@ -43,9 +76,14 @@ std::optional<VersionFact> VersionFactOf(const Function& function) {
 }
 
 ExpressionPtr XminOfRow(Binding* binding, const Scope::TableEntry& range) {
+  const Table& table = *range.relation;
+  if (HasCatalogXmin(table)) {
+    const Function& xmin = CatalogVersionFunctions().front();
+    return MakeExpression(xmin.result,
+                          Call{&xmin, {binding->Ref(range.first + table.columns.size() - 1)}});
+  }
   Binding::RowVersions& versions = binding->row_versions();
   if (versions.unstored.Has(range.first)) return nullptr;
-  const Table& table = *range.relation;
   const Function& xmin = VersionFunctions().front();
   binding->resolver().AddTraits(xmin.traits);
   std::vector<ExpressionPtr> arguments = {
@@ -65,11 +103,17 @@ ExpressionPtr XminOfRow(Binding* binding, const Scope::TableEntry& range) {
   return MakeExpression(xmin.result, Call{&xmin, std::move(arguments)});
 }
 
-ExpressionPtr WithFactOfVersion(ExpressionPtr call) {
+ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Scope& scope) {
   const Call* const outer = As<Call>(call);
   if (outer == nullptr || outer->arguments.size() != 1) return call;
   const Call* const inner = As<Call>(outer->arguments[0]);
-  if (inner == nullptr || VersionFactOf(*inner->function) != VersionFact::kId) return call;
+  if (inner == nullptr || VersionFactOf(*inner->function) != VersionFact::kId) {
+    const Function& age = CatalogVersionFunctions().back();
+    if (outer->function->name != age.name || outer->function->arguments != age.arguments ||
+        !ReadsOnlyCatalog(scope))
+      return call;
+    return MakeExpression(age.result, Call{&age, outer->arguments});
+  }
   for (const Function& fact : VersionFunctions()) {
     if (fact.name == outer->function->name)
       return MakeExpression(fact.result, Call{&fact, inner->arguments});
@@ -81,6 +125,8 @@ absl::Status CheckNotOrderOfXmin(const Expression& value) {
   const auto* const call = std::get_if<Call>(&value.node);
   if (call == nullptr) return absl::OkStatus();
   if (call->function->is_cast) return CheckNotOrderOfXmin(*call->arguments[0]);
+  if (call->function == &CatalogVersionFunctions().front())
+    return NotSupported("the order of xmin in the catalog");
   if (VersionFactOf(*call->function) != VersionFact::kId) return absl::OkStatus();
   return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                    .message = "the order of the system column xmin is not supported",

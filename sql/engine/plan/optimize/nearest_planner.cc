@@ -120,13 +120,22 @@ bool Widens(const Function& distance) {
   return distance.index != nullptr && distance.index->around != nullptr;
 }
 
+// Returns about how many entries a search of a vector index reads to fetch so many rows. It reads
+// far more than it fetches, so a plain scan wins if its conditions leave few rows to compare.
+double EntriesSearched(double fetched) {
+  constexpr double kEntriesMin = 2000;
+  constexpr double kEntriesPerFetch = 32;
+  return std::max(kEntriesMin, kEntriesPerFetch * fetched);
+}
+
 }  // namespace
 
 std::optional<AccessPath> NearestPathOf(const AccessRequest& request, const Index& index,
                                         double share) {
   // An entry is far smaller than a row with its vector.
-  constexpr double kEntriesSearched = 2000;
   constexpr double kEntryCost = 0.25;
+  // A fetch brings the vector even if the conditions reject its row, and a plain scan does not.
+  constexpr double kFetchCost = 3 * kLookupCost;
   // A widening scan reads about so many ranges of keys, and so many rows for each that it needs.
   constexpr double kRangesRead = 50;
   constexpr double kRowsPerResult = 8;
@@ -147,8 +156,8 @@ std::optional<AccessPath> NearestPathOf(const AccessRequest& request, const Inde
     if (OperatorOf(VectorIndex(*table.table, index).metric()) != search->distance->name ||
         !HasOperand(table, index, 0, *search))
       return std::nullopt;
-    path.entries = std::min(indexed, kEntriesSearched);
-    path.cost = kEntryCost * path.entries + kLookupCost * needed;
+    path.entries = std::min(indexed, EntriesSearched(needed));
+    path.cost = kEntryCost * path.entries + kFetchCost * needed;
     return path;
   }
   std::optional<KeySpan> span = SpanForRounds(table, index, *search);

@@ -302,7 +302,9 @@ RelationPtr Nothing(const AttributeSet& attributes) {
 bool IsFilteredScan(const RelationPtr& relation) {
   const auto* const filter = logical::As<logical::Join>(relation);
   const bool filters = filter != nullptr && filter->inputs.size() == 1;
-  return logical::As<logical::Scan>(filters ? filter->inputs[0] : relation) != nullptr;
+  const auto* const scan = logical::As<logical::Scan>(filters ? filter->inputs[0] : relation);
+  // A system view is looked up once for each row of a join, and only if few rows are expected.
+  return scan != nullptr && scan->table.table->kind != Table::Kind::kSystemView;
 }
 
 // Turns (a LEFT JOIN b) JOIN c into (a JOIN c) LEFT JOIN b, so that c can lead to the rows of a.

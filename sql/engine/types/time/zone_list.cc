@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "sql/engine/types/time/calendar.h"
+#include "sql/engine/types/time/time_zone.h"
 #include "sql/engine/types/time/zone_names.h"
 
 namespace sql {
@@ -37,6 +39,19 @@ const std::set<std::string>& AllZoneNames() {
 }
 
 }  // namespace
+
+std::vector<ListedZone> ListAbbreviationsAt(int64_t timestamptz) {
+  std::vector<ListedZone> listed;
+  for (const absl::string_view name : AllAbbreviations()) {
+    const std::optional<TimeZone> zone = TimeZone::OfAbbreviation(name);
+    if (!zone) continue;
+    listed.push_back({.name = {},
+                      .abbreviation = std::string(name),
+                      .seconds_east = zone->OffsetAt(timestamptz),
+                      .daylight_saving = IsAbbreviationOfSummer(name)});
+  }
+  return listed;
+}
 
 std::vector<ListedZone> ListZonesAt(int64_t timestamptz) {
   const absl::Time moment =

@@ -19,6 +19,9 @@ struct ListedZone {
 // file tzdata.zi, which the first call reads. Without that file, only UTC is listed.
 std::vector<ListedZone> ListZonesAt(int64_t timestamptz);
 
+// Likewise for the abbreviations that input accepts. They have no `name`.
+std::vector<ListedZone> ListAbbreviationsAt(int64_t timestamptz);
+
 // These list each change of the offset until the year 2100, to compare two tz databases. `name` is
 // that of a zone or an abbreviation. The text is empty if the database does not define it.
 std::string OffsetsOfZone(const std::string& name);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 
 namespace sql {
 namespace {
@@ -96,6 +98,11 @@ constexpr std::pair<absl::string_view, absl::string_view> kZonesOfAbbreviations[
     {"YEKT", "Asia/Yekaterinburg"},
 };
 
+constexpr char kAbbreviationsOfSummer[] =
+    "ACDT ACSST ADT AEDT AESST AKDT ALMST AWSST AZOST BDST BRST BST CADT CDT CEST CETDST CHADT "
+    "CLST EDT EEST EETDST EGST FJST FNST IDT KDT KGST LHDT MDT MEST MESZ METDST MSD MUST NDT NZDT "
+    "PDT PKST PMDT PYST SADT ULAST UYST UZST WADT WDT WEST WETDST WGST YEKST";
+
 // The words in zone names that are not simply capitalized.
 constexpr absl::string_view kIrregularWords[] = {"ACT",          "BajaNorte",
                                                  "BajaSur",      "ComodRivadavia",
@@ -123,6 +130,18 @@ std::optional<int> OffsetOfAbbreviation(absl::string_view upper_case) {
   const std::optional<int> minutes = LookUp(kMinutesOfAbbreviations, upper_case);
   if (!minutes) return std::nullopt;
   return *minutes * 60;
+}
+
+bool IsAbbreviationOfSummer(absl::string_view upper_case) {
+  return absl::c_linear_search(absl::StrSplit(kAbbreviationsOfSummer, ' '), upper_case);
+}
+
+std::vector<absl::string_view> AllAbbreviations() {
+  std::vector<absl::string_view> all;
+  for (const auto& [name, minutes] : kMinutesOfAbbreviations) all.push_back(name);
+  for (const auto& [name, zone] : kZonesOfAbbreviations) all.push_back(name);
+  std::ranges::sort(all);
+  return all;
 }
 
 std::optional<absl::string_view> ZoneOfAbbreviation(absl::string_view upper_case) {

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -11,6 +12,10 @@ namespace sql {
 
 // The seconds east of UTC of an abbreviation that has always meant the same offset, such as "EST".
 std::optional<int> OffsetOfAbbreviation(absl::string_view upper_case);
+// Whether it stands for the daylight saving time of some zone.
+bool IsAbbreviationOfSummer(absl::string_view upper_case);
+// Returns those of both kinds, sorted.
+std::vector<absl::string_view> AllAbbreviations();
 // The zone whose history defines an abbreviation that has changed its meaning, such as "MSK".
 std::optional<absl::string_view> ZoneOfAbbreviation(absl::string_view upper_case);
 

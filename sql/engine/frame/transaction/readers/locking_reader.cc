@@ -155,7 +155,21 @@ ReadTask LockingReader::Read(RowRead read) {
   absl::Status allowed =
       read.kind != RowRead::Kind::kScans ? NoteReads(read.keys) : absl::OkStatus();
   for (const txn::ScanQuery& query : read.scans) allowed.Update(NoteReads(StartOf(query)));
+  if (read.hints_at != nullptr && MayReadHints())
+    return RunRead(std::move(allowed), ReadHints(std::move(read)));
   return RunRead(std::move(allowed), Rows().Read(std::move(read)));
+}
+
+bool LockingReader::MayReadHints() const {
+  return exported_ == nullptr && core_.migration == nullptr && !core_.transaction.given_way();
+}
+
+ReadTask LockingReader::ReadHints(RowRead read) {
+  std::optional<Timestamp>& at = *read.hints_at;
+  if (!at) at = core_.schema.catalogs().truetime().Now().latest;
+  const std::unique_ptr<txn::ReadOnly> snapshot = underlying().Snapshot(txn::ReadBound::At(*at));
+  SnapshotRows rows(snapshot.get());
+  co_return co_await rows.Read(std::move(read));
 }
 
 ReadTask LockingReader::RunRead(absl::Status allowed, ReadTask read) {

@@ -63,6 +63,9 @@ class LockingReader : public Reader {
   RowAccess& Rows();
   absl::Status NoteWrite(const txn::Key& key);
   ReadTask ReadWithCare(ReadTask read);
+  // Whether a snapshot has the same rows as a read with locks, apart from the newest commits.
+  bool MayReadHints() const;
+  ReadTask ReadHints(RowRead read);
 
   bool for_update_ = false;
   bool reads_unfinished_build_ = false;
