@@ -294,6 +294,38 @@ TEST_F(ForwardedTrips, AreOnePlusTheReplication) {
   }
 }
 
+TEST_F(ForwardedTrips, AreFewForTheFirstSerialKeyOfANode) {
+  Must("CREATE TABLE far (id serial PRIMARY KEY) WITH (leader_zone = 'eu')");
+  AwaitPlacement({"far"});
+  Play({{"SELECT 'far'::regclass"}, 3});
+  for (const char* const id : {"1", "2"}) {
+    const Played played = Play({{"INSERT INTO far DEFAULT VALUES RETURNING id"}, 3});
+    EXPECT_THAT(played.last, testing::StartsWith(id));
+    EXPECT_EQ(played.forwarded, 1);
+    // The first one also replicates the reservation of its values.
+    EXPECT_LE(played.trips, *id == '1' ? 3 : 2);
+  }
+}
+
+TEST_F(ForwardedTrips, AreFewForCreateTable) {
+  const std::string leader = Ask("SELECT leader FROM isochron.shards WHERE shard = 1");
+  const int far = leader.starts_with("3") ? 1 : 3;
+  const Played at_home = Play({{"SET isochron.forward = off", "CREATE TABLE a (n int)"}, far});
+  EXPECT_GE(at_home.trips, 6);
+  const Played sent = Play({{"CREATE TABLE b (id serial PRIMARY KEY, n int UNIQUE)"}, far});
+  EXPECT_EQ(sent.forwarded, 1);
+  EXPECT_LE(sent.trips, 3);
+  const Played used = Play({{"CREATE SCHEMA s", "SET search_path = s", "CREATE TABLE b (n int)",
+                             "CREATE TABLE IF NOT EXISTS b (n int)", "CREATE TABLE b (n int)",
+                             "SELECT count(*) + 7 FROM s.b"},
+                            far});
+  EXPECT_THAT(used.all,
+              testing::AllOf(testing::HasSubstr("skipping"), testing::HasSubstr("42P07")));
+  EXPECT_THAT(used.last, testing::StartsWith("7"));
+  for (const char* const own : {"CREATE TEMP TABLE c (n int)", "CREATE TABLE pg_temp.c (n int)"})
+    EXPECT_EQ(Play({{own}, far}).forwarded, 0);
+}
+
 // --- What the client sees ---
 
 class Forwarding : public RegionalCluster {

@@ -73,6 +73,7 @@ class CommandTable {
       : statements_(statements),
         portals_(portals),
         interpreter_(interpreter),
+        frame_(frame),
         services_(frame.session().database.services()) {}
 
   Command operator()(const syntax::TransactionControl&) const {
@@ -136,6 +137,7 @@ class CommandTable {
             .describe = &DescribeSchemaChange,
             .writes = change.tag,
             .refused_in_block = change.refused_in_block ? change.tag : absl::string_view(),
+            .on_any_node = MayGoToCatalog(frame_),
             .gate = Gate::kInSteps};
   }
   Command operator()(const syntax::Maintenance& command) const {
@@ -197,6 +199,7 @@ class CommandTable {
   PreparedStatements* const statements_;
   Portals* const portals_;
   plpgsql::Interpreter* const interpreter_;
+  const Frame& frame_;
   const Services& services_;
 };
 

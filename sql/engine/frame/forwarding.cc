@@ -22,6 +22,7 @@
 #include "sql/engine/frame/transaction/route.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/migration/commits.h"
+#include "sql/engine/syntax/trees/schema_statement.h"
 
 namespace sql {
 
@@ -262,6 +263,21 @@ Task<std::optional<absl::Status>> ForwardStatement(Route::Destination destinatio
   co_return co_await TakeResults(&*reply, frame, sink);
 }
 
+// A replica in this region names its leader when it answers a stale read.
+Task<void> AskNearReplicaForLeader(LoopShared* loop, txn::Key key) {
+  constexpr runtime::Duration kAnswerWithin = std::chrono::milliseconds(50);
+  const Forwarder& forwarder = loop->forwarder();
+  const std::optional<txn::ShardLocation> shard = loop->gateway().map().Find(key);
+  const auto is_near = [&forwarder](runtime::NodeId node) {
+    return forwarder.RegionOf(node) == forwarder.RegionOf(forwarder.self());
+  };
+  if (!shard || std::ranges::none_of(shard->nodes, is_near)) co_return;
+  const std::unique_ptr<txn::ReadOnly> stale =
+      loop->gateway().BeginReadOnly(txn::ReadBound::Bounded(std::chrono::minutes(1)));
+  std::vector<txn::Key> keys = {std::move(key)};
+  (co_await runtime::WithTimeout(kAnswerWithin, stale->Get(std::move(keys)))).IgnoreError();
+}
+
 }  // namespace
 
 bool MayForward(const Frame& frame) {
@@ -283,6 +299,7 @@ bool MayForward(const Frame& frame) {
   const auto* const explain = std::get_if<syntax::Explain>(&node);
   return (statement.IsQuery() || std::holds_alternative<syntax::CallProcedure>(node) ||
           std::holds_alternative<syntax::Do>(node) ||
+          syntax::CommandAs<syntax::CreateTable>(*statement.statement) != nullptr ||
           (explain != nullptr && syntax::IsQuery(*explain->statement))) &&
          !forwarder.KeepsHome(statement.parsed->fingerprint().id);
 }
@@ -292,6 +309,12 @@ Task<absl::Status> RunOrForward(RunHere run_here, Frame* frame, ResultSink* sink
   Route route(&session.database.forwarder(), frame->depth());
   session.route = &route;
   absl::Status status = co_await run_here(frame, sink);
+  if (route.destination() && route.destination()->unknown) {
+    session.ApplySettings();
+    co_await AskNearReplicaForLeader(&session.database, *route.destination()->unknown);
+    route.Reopen();
+    status = co_await run_here(frame, sink);
+  }
   if (const std::optional<Route::Destination> destination = route.destination()) {
     session.ApplySettings();  // The attempt may have called set_config().
     route.Return();

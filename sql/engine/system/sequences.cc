@@ -100,10 +100,10 @@ absl::Status ForwardToCounter(const Frame& frame, const SequenceDefinition& sequ
   const Forwarder& forwarder = frame.session().database.forwarder();
   const std::optional<Forwarder::Leader> of_counter = forwarder.LeaderOf(counter);
   const std::optional<Forwarder::Leader> of_rows = forwarder.LeaderOf(last_row);
-  if (!of_counter || !of_rows ||
-      forwarder.RegionOf(of_counter->node) != forwarder.RegionOf(of_rows->node)) {
+  // If the leader of the rows is not known, the route asks for it.
+  if (of_rows &&
+      (!of_counter || forwarder.RegionOf(of_counter->node) != forwarder.RegionOf(of_rows->node)))
     return absl::OkStatus();
-  }
   return route->NoteKeys(*frame.transaction(), absl::MakeConstSpan(&last_row, 1), /*writes=*/true);
 }
 

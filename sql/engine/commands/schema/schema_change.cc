@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -22,6 +23,7 @@
 #include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/blocking.h"
+#include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/commands/extensions/install.h"
 #include "sql/engine/commands/interpreter/interpreter.h"
@@ -39,6 +41,7 @@
 #include "sql/engine/frame/settings/stored_defaults.h"
 #include "sql/engine/frame/shared/cluster_sessions.h"
 #include "sql/engine/frame/transact.h"
+#include "sql/engine/frame/transaction/route.h"
 #include "sql/engine/frame/trigger_calls.h"
 #include "sql/engine/migration/build_keys.h"
 #include "sql/engine/plan/planner.h"
@@ -397,9 +400,18 @@ absl::Status CheckNewBody(Frame* frame, ObjectId id) {
              : plpgsql::Interpreter::Check(frame, *function);
 }
 
+// It does nothing for a statement that has been kept at home.
+absl::Status GoToCatalog(const SqlTransaction& transaction) {
+  Route* const route = transaction.route();
+  if (route == nullptr) return absl::OkStatus();
+  const txn::Key key = SystemPrefix(SystemRows::kCatalogVersion);
+  return route->NoteKeys(transaction, absl::MakeConstSpan(&key, 1), /*writes=*/true);
+}
+
 Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const syntax::Statement* const statement = frame->statement().statement;
+  CO_RETURN_IF_ERROR(GoToCatalog(*frame->transaction()));
   CO_RETURN_IF_ERROR(frame->transaction()->KeepLocks());
   // The claim of an online build must differ from an earlier attempt's.
   session.inputs.UseFreshRandom();
@@ -454,6 +466,17 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
 }
 
 }  // namespace
+
+bool MayGoToCatalog(const Frame& frame) {
+  const Route* const route = frame.session().route;
+  const auto* const create = syntax::CommandAs<syntax::CreateTable>(*frame.statement().statement);
+  if (route == nullptr || route->depth() != frame.depth() || create == nullptr || create->temporary)
+    return false;
+  const syntax::Name& name = create->table;
+  const std::string schemas =
+      name.size() > 1 ? name[name.size() - 2] : *frame.Setting("search_path");
+  return !absl::StrContains(schemas, "pg_temp");
+}
 
 Task<absl::Status> RunSchemaChange(const Portals* portals, Frame* frame, ResultSink* sink) {
   BlockStep step{.work = std::bind_front(&ChangeSchema, portals), .statement = &frame->statement()};

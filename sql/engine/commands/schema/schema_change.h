@@ -16,6 +16,10 @@ namespace sql {
 runtime::Task<absl::Status> RunSchemaChange(const Portals* portals, Frame* frame, ResultSink* sink);
 runtime::Task<absl::StatusOr<StatementDescription>> DescribeSchemaChange(Frame* frame);
 
+// Whether the statement is a lone CREATE TABLE that needs nothing of its session's node. It needs
+// the catalog's leader five times, so it is forwarded to that (TX-FORWARD).
+bool MayGoToCatalog(const Frame& frame);
+
 }  // namespace sql
 
 #endif  // SQL_ENGINE_COMMANDS_SCHEMA_SCHEMA_CHANGE_H_

@@ -12,7 +12,7 @@ absl::Status RunsElsewhere() { return absl::AbortedError("the statement runs on 
 // Whether the place of the key's leader matters for the statement.
 bool NeedsLeader(const SqlTransaction& transaction, const txn::Key& key, bool writes) {
   const TableId table = TableOfKey(key);
-  if (table.value() < kFirstTableId) return false;
+  if (table.value() < kFirstTableId) return key == SystemPrefix(SystemRows::kCatalogVersion);
   return writes || !HasLocalReads(transaction.committed_catalog(), table);
 }
 
@@ -32,6 +32,10 @@ absl::Status Route::NoteKeys(const SqlTransaction& transaction, absl::Span<const
       continue;
     }
     state_ = State::kSettled;
+    if (!leader && !has_asked_ && !transaction.read_only()) {
+      destination_ = {.leader = {}, .writes = true, .unknown = key};
+      return RunsElsewhere();
+    }
     if (!first) first = leader;
     if (region.empty() || region != forwarder_.RegionOf(first->node)) return absl::OkStatus();
   }

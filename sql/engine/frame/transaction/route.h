@@ -3,6 +3,7 @@
 // At home:     the statement begins on its session's node. If the first rows that it needs are led
 //              in one other region, the attempt ends with ABORTED, and destination() says where to
 //              go. It has then sent no request and no result.
+//              If it writes, and its node does not know that leader, the attempt ends too, once.
 // As a guest:  the statement runs for another node's session. If it needs something of that node,
 //              the attempt ends with ABORTED and cannot commit, and declined() is true.
 // Concurrency: the session's loop.
@@ -28,6 +29,8 @@ class Route {
   struct Destination {
     Forwarder::Leader leader;  // The leader of the first key.
     bool writes = false;       // The statement has a read-write transaction.
+    // If set, the leader of this key is not known. The node asks a near replica, and tries again.
+    std::optional<txn::Key> unknown = {};
   };
 
   // For a statement at home, whose frame has this depth.
@@ -59,6 +62,12 @@ class Route {
   const std::optional<Destination>& destination() const { return destination_; }
   // The statement is back without having run, and runs at home now.
   void Return() { destination_.reset(); }
+  // The node has asked for the unknown leader, so the next attempt decides.
+  void Reopen() {
+    Return();
+    state_ = State::kOpen;
+    has_asked_ = true;
+  }
 
   // --- As a guest ---
 
@@ -80,6 +89,7 @@ class Route {
   State state_ = State::kOpen;
   StepInputs::Record inputs_;
   std::optional<Destination> destination_;
+  bool has_asked_ = false;
 
   const std::optional<runtime::NodeId> home_;  // Set for a guest.
   const std::function<void()> before_commit_;
