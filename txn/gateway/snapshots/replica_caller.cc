@@ -90,9 +90,9 @@ Task<absl::Status> RestAfterReads(runtime::World* world, runtime::Account* accou
 
 template <typename T>
 Task<T> RunBilledOn(Executor* loop, runtime::Account* account, Task<T> task) {
-  using Kind = runtime::Account::Kind;
   const runtime::Account::Part part(account);
-  const Kind kind = part.is_first() ? Kind::kCallInBacklog : Kind::kCall;
+  const auto kind =
+      part.is_first() ? runtime::Account::Kind::kCallInBacklog : runtime::Account::Kind::kCall;
   std::pair<T, runtime::Bill> billed = co_await runtime::RunOn(
       loop, runtime::Billed(account->priority(), kind, std::move(task), account->work()));
   account->Pay(billed.second);
