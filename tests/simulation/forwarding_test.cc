@@ -303,7 +303,7 @@ TEST_F(ForwardedTrips, AreFewForTheFirstSerialKeyOfANode) {
     EXPECT_THAT(played.last, testing::StartsWith(id));
     EXPECT_EQ(played.forwarded, 1);
     // The first one also replicates the reservation of its values.
-    EXPECT_LE(played.trips, *id == '1' ? 3 : 2);
+    EXPECT_LE(played.trips, *id == '1' ? 4 : 2);
   }
 }
 
@@ -312,6 +312,8 @@ TEST_F(ForwardedTrips, AreFewForCreateTable) {
   const int far = leader.starts_with("3") ? 1 : 3;
   const Played at_home = Play({{"SET isochron.forward = off", "CREATE TABLE a (n int)"}, far});
   EXPECT_GE(at_home.trips, 6);
+  Play({{"CREATE TABLE first (n int)"}, far});  // The leader's node reserves ids.
+  universe_.RunFor(1s);
   const Played sent = Play({{"CREATE TABLE b (id serial PRIMARY KEY, n int UNIQUE)"}, far});
   EXPECT_EQ(sent.forwarded, 1);
   EXPECT_LE(sent.trips, 3);

@@ -61,6 +61,7 @@ void Encode(const SessionState& session, proto::ForwardedSession* out) {
   if (session.last_commit) out->set_last_commit(session.last_commit->nanoseconds());
   if (session.last_transaction) out->set_last_transaction(EncodeId(*session.last_transaction));
   out->set_query(session.record.query);
+  out->set_client_address(session.record.client_address);
 }
 
 absl::Status Decode(const proto::ForwardedSession& in, SessionState* guest) {
@@ -72,6 +73,7 @@ absl::Status Decode(const proto::ForwardedSession& in, SessionState* guest) {
   guest->record.database = in.database();
   guest->record.process_id = in.process_id();
   guest->record.query = in.query();
+  guest->record.client_address = in.client_address();
   guest->format.now = in.transaction_start();
   guest->request = {.statement_start = in.statement_start(), .began = runtime::Now()};
   guest->last_commit.reset();

@@ -126,9 +126,11 @@ std::string KindOfRecord(const Frame& frame, const AuditRecord& record) {
 
 absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once_per_request) {
   SessionState& session = frame.session();
-  RETURN_IF_ERROR(session.StayHome());
+  // Only a sender that forwards schema changes is sure to name its client.
+  if (record.command != "CREATE TABLE") RETURN_IF_ERROR(session.StayHome());
   RETURN_IF_ERROR(frame.transaction()->reader().CheckConnected());
   AddClientAndStatement(frame, &record);
+  if (session.is_guest) record.node = frame.transaction()->underlying().id().gateway.value();
   record.of_change = true;
   record.number = ++SessionAuditor::Of(frame).changes;
   const std::string kind = once_per_request ? KindOfRecord(frame, record) : "";
