@@ -39,7 +39,7 @@ class Figures(NamedTuple):
     build_seconds: float
     default_recall: float
     effort: int
-    query_milliseconds: list[float]  # Of several rounds, in ascending order.
+    query_milliseconds: list[float]  # The rounds are sorted.
 
 
 def draw_vectors(dimensions: int) -> Iterator[list[float]]:

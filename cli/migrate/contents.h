@@ -60,8 +60,8 @@ absl::StatusOr<std::string> CompareContents(Side* from, Side* to);
 // Refreshes each materialized view of `to` that has rows in `from`. `isochron` is one of the two.
 absl::Status RefreshMovedViews(Side* from, Side* to, Side* isochron);
 
-// These functions replace what `to` has. Nobody else may write to `to` meanwhile. The first needs an
-// open block without triggers and foreign keys.
+// These functions replace what `to` has. Nobody else may write to `to` meanwhile. The first needs
+// an open block without triggers and foreign keys.
 absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to);
 // Each sequence in `used` stays where it is, if it is ahead of that of `from`. Fails if a sequence
 // is behind afterwards.

@@ -10,8 +10,8 @@
 
 namespace cli {
 
-// `name` is that of the slot and of the publication. Returns the error of the first transaction that
-// the slot has not confirmed, with its table, or "" if it has none.
+// `name` is that of the slot and of the publication. Returns the error of the first transaction
+// that the slot has not confirmed, with its table, or "" if it has none.
 absl::StatusOr<std::string> FindFailingChange(const Side& isochron, const Side& postgresql,
                                               const std::string& name);
 

@@ -14,8 +14,8 @@ namespace cli {
 namespace {
 
 // Each row has the statements that drop an index, that create it, and that complete it once all
-// exist. A subscription needs the index of a replica identity, or else any btree. The unique indexes
-// of partitions stay too, because a foreign key may need some of them and not others.
+// exist. A subscription needs the index of a replica identity, or else any btree. The unique
+// indexes of partitions stay too, because a foreign key may need some of them and not others.
 constexpr char kLateIndexes[] = R"(
   SELECT CASE WHEN inhparent IS NOT NULL THEN ''
               WHEN conname IS NULL THEN 'DROP INDEX ' || name

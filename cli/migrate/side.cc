@@ -169,8 +169,8 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
                                             : " SET default_transaction_read_only = on;",
                                    also)));
   ASSIGN_OR_RETURN(const std::string changed, Value("SELECT clock_timestamp()"));
-  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds. A
-  // role that is no superuser may not see the kind and the start of other roles' sessions.
+  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds.
+  // A role that is no superuser may not see the kind and the start of other roles' sessions.
   const std::string list_sessions =
       absl::StrCat(R"(
       SELECT pid, usename, current_setting('is_superuser') = 'on' OR NOT rolsuper AND (

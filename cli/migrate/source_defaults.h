@@ -12,8 +12,8 @@
 
 namespace cli {
 
-// `target` has an open block, in which the dump has run. A level in `isolation` replaces that of the
-// source. `remarks` gets sentences on what has moved, and on what cannot.
+// `target` has an open block, in which the dump has run. A level in `isolation` replaces that of
+// the source. `remarks` gets sentences on what has moved, and on what cannot.
 absl::Status KeepDefaults(Side* source, Side* target, const std::string& isolation,
                           std::vector<std::string>* remarks);
 

@@ -300,7 +300,8 @@ class Subscription(unittest.TestCase):
             FROM generate_series(1, 1203) n; CREATE PUBLICATION p FOR TABLE t""")
         subscribe(target, [source], "")
         await_copy(target)
-        shift = "UPDATE t SET span = int4range(lower(span) + {0}, upper(span) + {0}) WHERE room = {1}"
+        shift = ("UPDATE t SET span = int4range(lower(span) + {0}, upper(span) + {0}) "
+                 "WHERE room = {1}")
         for change, splits in [
                 (shift.format(1, 1), 0), (shift.format(-10, 1), 0), (shift.format(10, 1), 3),
                 (shift.format(10, 0), 1198), ("UPDATE t SET code = 3 - code WHERE id < 3", 1),

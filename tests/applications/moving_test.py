@@ -653,7 +653,8 @@ class Defaults(Case):
             until("the slot", lambda: self.source.lines("SELECT 1 FROM pg_replication_slots"))
             early = [line.split("|")[0] for line in self.target.lines(indexes)]
         move.join()
-        self.assertEqual(["other_code_key", "other_pkey", "part_pkey", "parts_pkey", "t_pkey"], early)
+        self.assertEqual(["other_code_key", "other_pkey", "part_pkey", "parts_pkey", "t_pkey"],
+                         early)
         self.assertEqual(self.source.lines(indexes), self.target.lines(indexes))
         self.assertEqual(["read committed", "1"],
                          self.target.lines("SHOW transaction_isolation; TABLE totals"))

@@ -270,12 +270,14 @@ class Subscribing(unittest.TestCase):
             ALTER TABLE t ALTER large SET STORAGE EXTERNAL; ALTER TABLE pairs REPLICA IDENTITY FULL;
             ALTER TABLE log REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR ALL TABLES""")
         self.subscribe("WITH (copy_data = false, enabled = false)")
-        usual = ["INSERT INTO t VALUES ({a}, {a} + 100, 0, repeat('x', 3000)) ON CONFLICT DO NOTHING",
+        usual = ["INSERT INTO t VALUES ({a}, {a} + 100, 0, repeat('x', 3000)) "
+                 "ON CONFLICT DO NOTHING",
                  "UPDATE t SET n = n + 1 WHERE id % 7 = {b} % 7", "DELETE FROM t WHERE id = {a}",
                  "UPDATE t SET large = repeat('{b}', 3000) WHERE id = {a}",
                  "INSERT INTO pairs VALUES ('{a}', {b} % 2, 0) "
                  "ON CONFLICT (b, a) DO UPDATE SET n = pairs.n + 1",
-                 "UPDATE pairs SET b = b * 1.0 WHERE a = '{a}'", "DELETE FROM pairs WHERE a = '{a}'",
+                 "UPDATE pairs SET b = b * 1.0 WHERE a = '{a}'",
+                 "DELETE FROM pairs WHERE a = '{a}'",
                  "INSERT INTO log VALUES ({a})", "UPDATE log SET n = {b} WHERE n = {a}"]
         # No single statement can write the net effect of this on the unique column.
         moves = ("UPDATE t SET place = {b} WHERE id = {a} AND {b} NOT IN (SELECT place FROM t)",)

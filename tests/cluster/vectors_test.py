@@ -98,7 +98,8 @@ class Recall(unittest.TestCase):
 
     def load(self):
         self.sql(f"""SELECT setseed(0.5); INSERT INTO t
-            SELECT i, i % 100, ARRAY(SELECT random() FROM generate_series(i, i + {self.DIMENSIONS - 1}))
+            SELECT i, i % 100,
+                   ARRAY(SELECT random() FROM generate_series(i, i + {self.DIMENSIONS - 1}))
             FROM generate_series(1, {self.ROWS}) i; ANALYZE t""")
 
     def recall(self, condition="true"):

@@ -39,8 +39,8 @@ class VectorUpkeep {
 void ReportLeaves(const SessionFacts& session, const VectorIndex& index,
                   const VectorUpkeep::Changes& changes);
 
-// Reads the directory, the measure, and the centroids that `cache` lacks. That may be null. `how` is
-// a read without keys.
+// Reads the directory, the measure, and the centroids that `cache` lacks. That may be null. `how`
+// is a read without keys.
 runtime::Task<absl::StatusOr<GrownLeavesPtr>> ReadGrownLeaves(RowAccess* rows, RowRead how,
                                                               const VectorIndex* index,
                                                               VectorUpkeep* cache);

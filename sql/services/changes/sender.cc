@@ -141,8 +141,8 @@ class Sender {
   runtime::CancelScope running_;
   bool client_done_ = false;
   Timestamp replied_ = Now();
-  // When a keepalive last asked for a reply. The first one asks, so that a subscriber which fails at
-  // its first transaction has confirmed all earlier ones.
+  // When a keepalive last asked for a reply. The first one asks, so that a subscriber which fails
+  // at its first transaction has confirmed all earlier ones.
   runtime::MonotonicTime asked_ = runtime::Now() - 2 * kBeat;
 };
 

@@ -26,7 +26,8 @@ class EntryBounds final : public txn::RowProgram {
   // The bytes of this program start so. Those of a ScanProgram start with its number of tables.
   static constexpr char kMark = 0;
 
-  // `targets` are sorted by their home. The output leaves out the entries whose bound exceeds `farthest`.
+  // `targets` are sorted by their home. The output leaves out the entries whose bound exceeds
+  // `farthest`.
   EntryBounds(size_t prefix_bytes, std::vector<LeafTarget> targets, double farthest)
       : prefix_bytes_(prefix_bytes), targets_(std::move(targets)), farthest_(farthest) {}
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
@@ -43,7 +44,7 @@ class EntryBounds final : public txn::RowProgram {
  private:
   class BoundingPass;
 
-  const size_t prefix_bytes_;  // Of a leaf. They end with its number.
+  const size_t prefix_bytes_;  // The prefix of a leaf ends with its number.
   const std::vector<LeafTarget> targets_;
   const double farthest_;
 };

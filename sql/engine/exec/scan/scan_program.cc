@@ -256,6 +256,14 @@ bool WantsTallies(const ExecutionContext& context) {
   return context.figures != nullptr || (usage != nullptr && usage->asks_shards);
 }
 
+// The centroids of a vector index may take megabytes, and no pass needs them.
+std::string EncodeWithoutCentroids(const Table& table) {
+  if (std::ranges::none_of(table.indexes, &Index::of_vectors)) return EncodeDefinition(table);
+  Table plain = table;
+  for (Index& index : plain.indexes) index.centroids = nullptr;
+  return EncodeDefinition(plain);
+}
+
 }  // namespace
 
 struct ScanProgram::Prepared {
@@ -441,18 +449,6 @@ ScanPassPtr ScanProgram::Begin() const {
 }
 
 // --- Serialization ---
-
-namespace {
-
-// The centroids of a vector index may take megabytes, and no pass needs them.
-std::string EncodeWithoutCentroids(const Table& table) {
-  if (std::ranges::none_of(table.indexes, &Index::of_vectors)) return EncodeDefinition(table);
-  Table plain = table;
-  for (Index& index : plain.indexes) index.centroids = nullptr;
-  return EncodeDefinition(plain);
-}
-
-}  // namespace
 
 std::string ScanProgram::ToBytes() const {
   std::string out;

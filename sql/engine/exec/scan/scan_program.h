@@ -53,7 +53,8 @@ class ScanProgram final : public txn::RowProgram {
   // to other nodes only at level 2.
   static txn::RowProgramPtr MakeSampling(const Catalog& catalog, const Table& table,
                                          uint64_t hash_max);
-  // Decodes the output of ToBytes(), also that of EntryBounds. Used as ShardServerOptions::programs.
+  // Decodes the output of ToBytes(), also that of EntryBounds. Used as
+  // ShardServerOptions::programs.
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
 
   ~ScanProgram() override;

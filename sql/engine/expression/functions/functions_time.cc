@@ -28,7 +28,8 @@ int64_t Now(const Evaluation& in) { return in.session->transaction_start(); }
 int64_t StatementTime(const Evaluation& in) { return in.session->statement_start(); }
 int64_t ClockTime(const Evaluation& in) { return in.session->clock(); }
 
-// A version 7 UUID begins with the milliseconds since 1970, and has their fraction after its version.
+// A version 7 UUID begins with the milliseconds since 1970, and has their fraction after its
+// version.
 absl::StatusOr<Datum> OrderedUuidAfter(const Evaluation& in, const Interval& shift) {
   ASSIGN_OR_RETURN(const int64_t time,
                    AddToTimestamptz(in.session->RisingClock(), shift, ZoneOf(in)));

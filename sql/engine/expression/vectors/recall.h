@@ -33,7 +33,8 @@ struct RecallMeasure {
   bool IsOutdated(const CentroidTree* tree, const GrownLeaves& grown) const;
 
   std::string Encode() const;
-  // Returns the leaves to read for so many nearest rows, now that the index has `leaves_now`.
+  // Returns the leaves to read for this number of nearest rows, now that the index has
+  // `leaves_now`.
   size_t LeavesFor(double nearest, size_t leaves_now) const;
 
   // These three describe the index as it was measured.
@@ -69,7 +70,7 @@ class RecallMeter {
   };
 
   size_t home_leaves() const { return tree_ != nullptr ? tree_->leaves.size() : 0; }
-  // The rows among those seen that stand for so many of the index.
+  // Returns how many of the rows that it sees stand for this number of the index's rows.
   size_t Scaled(size_t nearest) const;
   void RankLeaves(Probe* probe) const;
   // Returns the ranks of the nearest neighbours of all probes, in ascending order.

@@ -25,7 +25,8 @@ inline constexpr size_t kLock = 1;   // A RowLock.
 inline constexpr size_t kKey = 2;
 }  // namespace version_argument
 
-// `range` must have stored rows, or be a table of the catalog. Returns null if its row is not stored yet.
+// `range` must have stored rows, or be a table of the catalog. Returns null if its row is not
+// stored yet.
 ExpressionPtr XminOfRow(Binding* binding, const Scope::TableEntry& range);
 // Turns age(xmin) and pg_xact_commit_timestamp(xmin) into lookups. Other calls stay as they are.
 ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Scope& scope);

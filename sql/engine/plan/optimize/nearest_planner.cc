@@ -120,8 +120,8 @@ bool Widens(const Function& distance) {
   return distance.index != nullptr && distance.index->around != nullptr;
 }
 
-// Returns about how many entries a search of a vector index reads to fetch so many rows. It reads
-// far more than it fetches, so a plain scan wins if its conditions leave few rows to compare.
+// Returns about how many entries a search of a vector index reads to fetch this number of rows. It
+// reads far more than it fetches, so a plain scan wins if its conditions leave few rows to compare.
 double EntriesSearched(double fetched) {
   constexpr double kEntriesMin = 2000;
   constexpr double kEntriesPerFetch = 32;
