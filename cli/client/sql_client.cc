@@ -464,6 +464,8 @@ std::string SqlClient::server_version() const {
   return version == nullptr ? "" : version;
 }
 
+bool SqlClient::used_password() const { return PQconnectionUsedPassword(connection_->pg) != 0; }
+
 std::string SqlClient::database() const { return PQdb(connection_->pg); }
 std::string SqlClient::user() const { return PQuser(connection_->pg); }
 std::string SqlClient::host() const { return PQhost(connection_->pg); }

@@ -89,6 +89,8 @@ class SqlClient {
   std::string port() const;
   // Returns "host:port".
   std::string address() const;
+  // Whether the server has asked for a password.
+  bool used_password() const;
   // Describes the encryption, or returns "" if there is none.
   std::string tls() const;
   // What this client connected to, with the password that the user typed.

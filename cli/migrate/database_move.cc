@@ -206,8 +206,9 @@ absl::Status DatabaseMove::Begin() {
                      target_->Value("SELECT true FROM pg_class WHERE oid >= 16384 UNION ALL "
                                     "SELECT true FROM pg_largeobject_metadata LIMIT 1"));
     if (!used.empty()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("the database \"", database, "\" exists in Isochron, and is not empty"));
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the database \"", database,
+          "\" exists in Isochron, and is not empty; if it is an old copy, drop it first"));
     }
     remarks.emplace_back("The database exists in Isochron, and keeps its locale.");
   }
@@ -384,8 +385,8 @@ absl::Status DatabaseMove::CutOver() {
   ASSIGN_OR_RETURN(const DumpedSchema schema, DumpSchema(&source_));
   if (stage_ != kStageFollowing + schema.fingerprint && !options_.accept_schema_changes) {
     return absl::FailedPreconditionError(
-        "the source's schema has changed since it was copied; make the same changes in Isochron, "
-        "and add --accept-schema-changes");
+        "the source's schema has changed since it was copied, or pg_dump has another version; make "
+        "any such changes in Isochron too, and add --accept-schema-changes");
   }
   // A later failure of the way back would leave both sides read-only.
   if (options_.way_back)

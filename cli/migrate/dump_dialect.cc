@@ -63,6 +63,8 @@ class DumpAdapter {
     } else if (statement.StartsWith("CREATE TABLE ") ||
                statement.StartsWith("CREATE UNLOGGED TABLE ")) {
       StoreVirtualColumns(&statement);
+    } else if (statement.StartsWith("ALTER TABLE ONLY ")) {
+      LeaveOutColumnVersion(&statement);
     } else if (statement.StartsWith(kAlterRole)) {
       if (statement.Find(" NOINHERIT ") != kNotInDump)
         not_inheriting_.insert(statement.Between(kAlterRole.size(), statement.Find(" WITH ")));
@@ -110,6 +112,16 @@ class DumpAdapter {
       statement->Replace(at, at, " STORED");
       Remark("Virtual generated columns become stored ones.");
     }
+  }
+
+  // Some servers keep an option of their own for each column, which only their own pg_dump hides.
+  static void LeaveOutColumnVersion(DumpedStatement* statement) {
+    constexpr std::string_view kSet = " SET (";
+    const size_t at = statement->Find(" SET (pg_attver=");
+    if (at == kNotInDump) return;
+    const size_t next = statement->Find(", ", at);
+    if (next == kNotInDump) return statement->Replace(0, statement->size(), "");
+    statement->Replace(at + kSet.size(), next + 2, "");
   }
 
   // PostgreSQL 16 has the options INHERIT and SET on each membership. In Isochron a member may

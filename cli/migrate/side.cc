@@ -36,6 +36,34 @@ int ReleaseOfServer(const SqlClient& client) {
   return major;
 }
 
+// Returns a query for the sessions that other programs have opened until now. Each row has the
+// statement that ends one, its role, and whether this role may end it. The session of the way back
+// is left out, because PostgreSQL would reconnect only after five seconds.
+absl::StatusOr<std::string> QueryOfOtherSessions(Side* side) {
+  ASSIGN_OR_RETURN(const TextRows facts, side->Rows(R"(
+      SELECT to_regprocedure('isochron.terminate_session(int8, int4)'), clock_timestamp())"));
+  const std::string of_others =
+      " AND application_name !~ '^isochron_migrate_' AND application_name <> " +
+      QuotedText(kMoveApplication);
+  // In Isochron, pg_stat_activity has the sessions of one node only.
+  if (!facts.at(0).at(0).empty()) {
+    return R"(
+      SELECT format('SELECT isochron.terminate_session(%s, %s);', node, session), user_name, true
+      FROM isochron.sessions WHERE database = current_database())" +
+           of_others;
+  }
+  // A role that is no superuser may not see the kind and the start of other roles' sessions.
+  return absl::StrCat(R"(
+      SELECT format('SELECT pg_terminate_backend(%s);', pid), usename,
+        current_setting('is_superuser') = 'on' OR NOT rolsuper AND (
+          pg_has_role(usename, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))
+      FROM pg_stat_activity LEFT JOIN pg_roles ON rolname = usename
+      WHERE datname = current_database()
+      AND coalesce(backend_type = 'client backend', usename IS NOT NULL)
+      AND coalesce(backend_start < )",
+                      QuotedText(facts[0].at(1)), ", true)", of_others);
+}
+
 }  // namespace
 
 void PauseMove(int milliseconds) {
@@ -91,6 +119,8 @@ absl::StatusOr<Side> Side::NewSession(const std::string& database, bool replicat
 }
 
 int Side::release() const { return ReleaseOfServer(*client_); }
+
+bool Side::used_password() const { return client_->used_password(); }
 
 std::string Side::ConnectionString() const { return TextOfOptions(options_); }
 
@@ -168,18 +198,7 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
                                    writable ? " RESET default_transaction_read_only;"
                                             : " SET default_transaction_read_only = on;",
                                    also)));
-  ASSIGN_OR_RETURN(const std::string changed, Value("SELECT clock_timestamp()"));
-  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds.
-  // A role that is no superuser may not see the kind and the start of other roles' sessions.
-  const std::string list_sessions =
-      absl::StrCat(R"(
-      SELECT pid, usename, current_setting('is_superuser') = 'on' OR NOT rolsuper AND (
-        pg_has_role(usename, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))
-      FROM pg_stat_activity LEFT JOIN pg_roles ON rolname = usename
-      WHERE datname = current_database() AND application_name !~ '^isochron_migrate_'
-      AND coalesce(backend_type = 'client backend', usename IS NOT NULL) AND application_name <> )",
-                   QuotedText(kMoveApplication), " AND coalesce(backend_start < ",
-                   QuotedText(changed), ", true)");
+  ASSIGN_OR_RETURN(const std::string list_sessions, QueryOfOtherSessions(this));
   constexpr int kRoundsMax = 100;
   std::set<std::string> old;
   std::set<std::string> spared;
@@ -190,7 +209,7 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
       // A session that is just starting is not listed yet, so one list is not enough.
       if (round < 2 && session[2] == "t") old.insert(session[0]);
       if (round < 2 && session[2] != "t") spared.insert(session[1]);
-      if (old.contains(session[0])) ends += "SELECT pg_terminate_backend(" + session[0] + ");";
+      if (old.contains(session[0])) ends += session[0];
     }
     if (ends.empty() && round > 0) {
       if (spared.empty()) return absl::OkStatus();
@@ -202,7 +221,8 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
     PauseMove(100);
   }
   return absl::FailedPreconditionError(
-      absl::StrCat("some sessions at ", client_->address(), " do not end; see pg_stat_activity"));
+      absl::StrCat("some sessions at ", client_->address(),
+                   " do not end; see pg_stat_activity, or isochron.sessions"));
 }
 
 }  // namespace cli

@@ -34,6 +34,8 @@ class Side {
   std::string database() const { return client_->database(); }
   // Returns the server's major version. That of Isochron is 15.
   int release() const;
+  // Whether the server has asked this session for a password.
+  bool used_password() const;
   // Returns the string with which another server connects to this database. It has the password.
   std::string ConnectionString() const;
 

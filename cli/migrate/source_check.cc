@@ -97,9 +97,11 @@ void RemarkOnTable(const MovedTable& table, std::vector<std::string>* remarks) {
     remarks->push_back(table.name + " has a virtual column, and no key as its replica identity: " +
                        "it is copied while the writes are stopped.");
   } else if (table.lacks_identity) {
-    remarks->push_back(absl::StrCat(
-        table.name, table.has_generated_key ? " has a generated column in its key" : " has no key",
-        ": it gets REPLICA IDENTITY FULL in the source."));
+    remarks->push_back(absl::StrCat(table.name,
+                                    table.has_generated_key
+                                        ? " has a generated column in its key"
+                                        : " has no key, or only a deferrable one",
+                                    ": it gets REPLICA IDENTITY FULL in the source."));
   }
 }
 

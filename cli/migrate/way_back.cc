@@ -54,9 +54,17 @@ absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const 
                    WayBackStatement(postgresql, isochron, name,
                                     connects ? ", create_slot = false" : ", connect = false"),
                    "ROLLBACK"));
+  bool lacks_password = sql::HasState(tried, kPasswordIsRequired);
+  // Without a connection, PostgreSQL cannot notice that Isochron trusts its clients.
+  if (tried.ok() && !connects && !isochron.used_password()) {
+    ASSIGN_OR_RETURN(const std::string is_superuser, session.Value("SHOW is_superuser"));
+    lacks_password = is_superuser != "on";
+  }
+  if (lacks_password) {
+    return "its role is no superuser, so it needs a password for Isochron, and an access rule "
+           "there that asks for it";
+  }
   if (tried.ok()) return "";
-  if (sql::HasState(tried, kPasswordIsRequired))
-    return "its role is no superuser, and must therefore log in to Isochron with a password";
   if (sql::HasState(tried, sql::sqlstate::kInsufficientPrivilege)) {
     return postgresql.release() >= kReleaseThatAppliesAsOwner
                ? "its role lacks pg_create_subscription"

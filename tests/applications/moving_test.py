@@ -308,6 +308,8 @@ class Schema(Case):
                 b text GENERATED ALWAYS AS (((a)::text || ') GENERATED ALWAYS AS ('::text)),
                 c integer GENERATED ALWAYS AS ((a * 2)) STORED NOT NULL
             );
+            ALTER TABLE ONLY public.t ALTER COLUMN a SET (pg_attver=7);
+            ALTER TABLE ONLY public.t ALTER COLUMN b SET (pg_attver=7, n_distinct=5);
             GRANT SELECT,MAINTAIN,UPDATE ON TABLE public."MAINTAIN" TO staff;
             GRANT INSERT,MAINTAIN ON TABLE public.t TO staff;
             GRANT MAINTAIN ON TABLE public.t TO guest;
@@ -545,6 +547,19 @@ class Guard(Case):
             self.assert_refused(self.target, write + "; COMMIT")
         self.target.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
         self.target.psql(";".join(writes))
+
+    def test_the_sessions_of_every_node_end_when_the_writes_change_sides(self):
+        self.start(3)
+        self.source.psql("CREATE TABLE t (n int PRIMARY KEY)")
+        self.migrate()
+        for step in "--cut-over --way-back", "--go-back":
+            sessions = [psycopg2.connect(f"postgresql://postgres@{node.sql_address}/shop")
+                        for node in self.nodes]
+            self.migrate(step)
+            for session in sessions:
+                self.addCleanup(session.close)
+                with self.assertRaises(psycopg2.OperationalError):
+                    session.cursor().execute("SELECT 1")
 
     def test_late_changes_of_indexes_routines_and_views_are_noticed(self):
         self.start(1)
