@@ -34,7 +34,7 @@ bool CallsWriter(const PlannedStatement& plan, const Frame& frame) {
   Binding binding(frame.catalog(), {});
   return std::ranges::any_of(plan.called, [&binding](const Function* called) {
     return called->routine != nullptr ? ReachOf(*called->routine, &binding).writes
-                                      : HasEffects(*called);
+                                      : DoesMoreThanRead(*called);
   });
 }
 

@@ -202,7 +202,7 @@ class ReachFinder final : private syntax::TreeVisitor {
     for (const Routine* const routine : found->routines) Open(routine);
     for (const Function* const function : found->functions) {
       reach_.settings |= ChangesSetting(*function);
-      reach_.writes |= function->routine == nullptr && HasEffects(*function);
+      reach_.writes |= function->routine == nullptr && DoesMoreThanRead(*function);
       reach_.names_writer |= function->Has(kWritesRows);
       reach_.varies |= function->volatility == Volatility::kVolatile;
     }
@@ -228,7 +228,7 @@ bool IsSequenceFunction(std::string_view name) {
   return name == "nextval" || name == "currval" || name == "lastval" || name == "setval";
 }
 
-bool HasEffects(const Function& function) {
+bool DoesMoreThanRead(const Function& function) {
   return (function.traits & (kWritesRows | kLastingEffect | kUnrepeatable)) != 0 ||
          (function.Has(kInTransaction) && !function.Has(kReadsRows)) || function.name == "nextval";
 }

@@ -17,7 +17,7 @@ struct RoutineReach {
   bool sequences = false;
   // It may call a volatile built-in function, such as random() or nextval().
   bool varies = false;
-  // It may change or lock rows, run a command, or call a built-in function that HasEffects().
+  // It may change or lock rows, run a command, or call a built-in function that DoesMoreThanRead().
   bool writes = false;
   // The routine is volatile, or names a volatile routine or a built-in function that writes rows.
   // A call inside the string of an EXECUTE is not seen.
@@ -32,7 +32,7 @@ RoutineReach ReachOf(const Routine& routine, Binding* binding);
 // Whether this is the name of one of the four functions above.
 bool IsSequenceFunction(std::string_view name);
 // Whether a built-in function does more than read, as lo_put(), nextval() and pg_notify() do.
-bool HasEffects(const Function& function);
+bool DoesMoreThanRead(const Function& function);
 
 }  // namespace sql
 
