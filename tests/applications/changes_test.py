@@ -317,6 +317,21 @@ class Subscription(unittest.TestCase):
             catch_up(source, target)
             self.assertEqual(target.psql("TABLE t ORDER BY 1"), source.psql("TABLE t ORDER BY 1"))
 
+    def test_swaps_of_deferrable_keys_reach_a_subscriber_with_plain_keys(self):
+        [source] = self.enterContext(isochron(ISOCHRON, 1, "--replicas", "1"))
+        target = self.enterContext(postgresql())
+        table = "CREATE TABLE t (id int PRIMARY KEY {0}, code int UNIQUE {0}, name text)"
+        source.psql(table.format("DEFERRABLE") + """;
+            ALTER TABLE t REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t;
+            INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'b'), (3, NULL, 'c'), (4, NULL, 'd')""")
+        target.psql(table.format(""))
+        subscribe(target, [source], "")
+        await_copy(target)
+        for change in "id = 5 - id", "code = 3 - code", "id = id + 1, code = code + 1":
+            ask(source, "UPDATE t SET " + change)
+            catch_up(source, target)
+            self.assertEqual(target.psql("TABLE t ORDER BY 1"), source.psql("TABLE t ORDER BY 1"))
+
     # Each entry has a row that passes, and a change of its table that refuses the row afterwards.
     CHANGES = [
         ("2, 'x'", "ALTER TABLE {0} ALTER v TYPE int USING v::int, ALTER v SET NOT NULL"),

@@ -52,11 +52,12 @@ std::optional<Row> UnpackRow(const Datum& row) {
 absl::StatusOr<storage::Key> UniqueKeyOf(const PublishedTable::UniqueIndex& index, Row row) {
   ASSIGN_OR_RETURN(const bool included, index.rows.Complete(&row));
   if (!included) return "";
-  if (!index.shared) return index.codec.KeyOf(row);
+  if (!index.shared && index.definition->unique) return index.codec.KeyOf(row);
   const Row key = ValuesAt(row, KeyColumnsOf(*index.definition));
   if (!index.definition->nulls_not_distinct && std::ranges::any_of(key, &Datum::is_null))
     return index.codec.KeyOf(row);
-  return index.shared->WithPrefix(key).start;
+  // The entry of a deferrable key ends with the row's own key, which must not count here.
+  return (index.shared ? *index.shared : index.codec).WithPrefix(key).start;
 }
 
 // Returns the group of tables whose rows can have the same unique key as a row of this table. All

@@ -186,7 +186,8 @@ absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
     // The rows of the other partitions are not looked up.
     demands.untestable |=
         index.shared && (before == nullptr || KeysAbove(earlier, *old, *before).empty());
-    if (before == nullptr) demands.rebuilt.push_back(&index);
+    // A subscriber does not check a deferrable key.
+    if (before == nullptr && index.definition->unique) demands.rebuilt.push_back(&index);
   }
   return &(demands_[{committed, stored.id}] = std::move(demands));
 }
