@@ -326,6 +326,10 @@ TEST_F(ForwardedTrips, AreFewForCreateTable) {
   EXPECT_THAT(used.last, testing::StartsWith("7"));
   for (const char* const own : {"CREATE TEMP TABLE c (n int)", "CREATE TABLE pg_temp.c (n int)"})
     EXPECT_EQ(Play({{own}, far}).forwarded, 0);
+  EXPECT_EQ(
+      Play({{"SELECT set_config('search_path', 'PG_TEMP', false)", "CREATE TABLE c (n int)"}, far})
+          .forwarded,
+      0);
 }
 
 // --- What the client sees ---
@@ -445,6 +449,15 @@ TEST_F(Forwarding, KeepsTheSequenceValuesOfASessionInOrder) {
     EXPECT_THAT(played.all, testing::Not(HasSubstr("\nf\n")));
     EXPECT_EQ(played.last, "t\nSELECT 1\n");
   }
+}
+
+// Each call takes a microsecond of its own, so many calls carry the session ahead of the clock.
+TEST_F(Forwarding, KeepsTheUuidsOfASessionInOrder) {
+  const Played played = Play(
+      {{"SELECT set_config('my.last', max(uuidv7()::text), false) FROM generate_series(1, 300000)",
+        "SELECT bool_and(uuidv7()::text > current_setting('my.last')) FROM notes WHERE code < 3"}});
+  EXPECT_EQ(played.forwarded, 1);
+  EXPECT_EQ(played.last, "t\nSELECT 1\n");
 }
 
 TEST_F(Forwarding, ShowsInTheTimelineAndInExplain) {

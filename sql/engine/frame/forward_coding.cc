@@ -1,5 +1,6 @@
 #include "sql/engine/frame/forward_coding.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -92,6 +93,7 @@ void Encode(const SessionState& session, proto::ForwardedDraws* out) {
     current->set_value(drawn.value);
   }
   out->set_last_sequence(session.sequences.last.value());
+  out->set_rising_clock(session.rising_clock);
   const StepInputs::Record& inputs = session.route->inputs();
   if (!inputs.reads.empty()) return;  // The next attempt draws anew.
   for (const StepInputs::SequenceValue& drawn : inputs.sequence_values) {
@@ -112,6 +114,7 @@ void Decode(const proto::ForwardedDraws& in, SessionState* session) {
     drawn.value = current.value();
   }
   session->sequences.last = TableId(in.last_sequence());
+  session->rising_clock = std::max<int64_t>(session->rising_clock, in.rising_clock());
   StepInputs::Record& inputs = session->route->inputs();
   inputs = {};
   for (const auto& call : in.calls()) {

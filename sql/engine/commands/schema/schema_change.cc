@@ -475,7 +475,7 @@ bool MayGoToCatalog(const Frame& frame) {
   const syntax::Name& name = create->table;
   const std::string schemas =
       name.size() > 1 ? name[name.size() - 2] : *frame.Setting("search_path");
-  return !absl::StrContains(schemas, "pg_temp");
+  return !absl::StrContains(absl::AsciiStrToLower(schemas), "pg_temp");
 }
 
 Task<absl::Status> RunSchemaChange(const Portals* portals, Frame* frame, ResultSink* sink) {
