@@ -150,9 +150,7 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
                        BindTableExpression(catalog, column.generation, &table_, column.type));
       // The cast to the column's type may have depended on the session that wrote the row.
-      const bool stays = old_positions_[i] &&
-                         source_.columns[*old_positions_[i]].type == column.type &&
-                         VolatilityOf(*value) != Volatility::kImmutable;
+      const bool stays = old_positions_[i] && VolatilityOf(*value) != Volatility::kImmutable;
       if (!stays) generated_.push_back({i, std::move(value)});
     }
   }

@@ -41,7 +41,8 @@ std::string NameOfUser(const Evaluation& in) { return in.session->user(); }
 
 std::string NamesOfTypes(const Evaluation& in, const Array& oids) {
   std::vector<std::string> names;
-  for (const Datum& oid : oids.elements) {
+  for (const Datum& element : oids.elements) {
+    const Datum oid = element.is_null() ? Datum(int64_t{0}) : element;
     const std::optional<Type> type = TypeOfOid(*in.catalog(), static_cast<uint32_t>(oid.integer()));
     const auto pseudo = NameOfTypeWithoutValues(*in.catalog(), oid.integer());
     names.push_back(pseudo ? std::string(*pseudo) : type ? ShownName(*in.catalog(), *type) : "???");

@@ -244,8 +244,7 @@ absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* edit
     if (HasKeyColumn(table->primary(), position)) {
       RETURN_IF_ERROR(CheckKeyMayChange(*editor, *table));
     }
-    RewriteRows(table, editor).new_values[column.id] =
-        column.generated() ? column.generation : conversion.value;
+    RewriteRows(table, editor).new_values[column.id] = conversion.value;
     column.missing = {};
   } else {
     KeepZerosOfKeys(old_type, position, table, editor);

@@ -46,11 +46,33 @@ void RowConstraints::IgnoreColumns(const std::vector<size_t>& columns) {
   not_null_.erase(std::remove_if(not_null_.begin(), not_null_.end(), is_ignored), not_null_.end());
 }
 
+void RowConstraints::AssignOnly(const std::vector<size_t>& assigned) {
+  for (const ComputedColumn& generated : rules_.generated) {
+    if (VolatilityOf(*generated.value) == Volatility::kImmutable) continue;
+    AttributeSet inputs;
+    AddAttributes(*generated.value, &inputs);
+    inputs.Add(generated.column);
+    if (std::ranges::none_of(assigned, [&](size_t column) { return inputs.Has(column); }))
+      kept_.Add(generated.column);
+  }
+}
+
+void RowConstraints::ClearKept(Row* row) const {
+  for (const ComputedColumn& generated : rules_.generated) {
+    if (kept_.Has(generated.column)) (*row)[generated.column] = Datum();
+  }
+}
+
+bool RowConstraints::Keeps(const ComputedColumn& generated, const Row& row) const {
+  return kept_.Has(generated.column) && !row[generated.column].is_null();
+}
+
 absl::Status RowConstraints::GenerateAtOnce(Row* row) const {
   if (waits_) return InternalError("a check that waits was applied at once");
   if (row->size() < table_.columns.size())
     return InternalError("a row has fewer values than its table has columns");
   for (const ComputedColumn& generated : rules_.generated) {
+    if (Keeps(generated, *row)) continue;
     ASSIGN_OR_RETURN((*row)[generated.column], Evaluate(*generated.value, On(&context_, row)));
   }
   return absl::OkStatus();
@@ -103,6 +125,7 @@ absl::Status RowConstraints::JudgeBound(const absl::StatusOr<bool>& holds, const
 
 runtime::Task<absl::Status> RowConstraints::Generate(Row* row) const {
   for (const ComputedColumn& generated : rules_.generated) {
+    if (Keeps(generated, *row)) continue;
     Evaluator value(*generated.value, On(&context_, row));
     if (!value.Run()) co_await value.Finish();
     CO_ASSIGN_OR_RETURN((*row)[generated.column], value.TakeValue());

@@ -27,6 +27,12 @@ class RowConstraints {
   // Says that rows may lack these columns, as for TableWriter::CopyColumns().
   void IgnoreColumns(const std::vector<size_t>& columns);
 
+  // Says that an update assigns only these columns. A generated column that reads none of them then
+  // keeps its value, because its cast may have depended on the session that computed it.
+  void AssignOnly(const std::vector<size_t>& assigned);
+  // Clears those values, so that they are computed for a row that enters the table.
+  void ClearKept(Row* row) const;
+
   // Computes the generated columns of a new row.
   runtime::Task<absl::Status> Generate(Row* row) const;
   // Fails with 23502 (NOT NULL) or 23514 (CHECK, or the bound of a partition).
@@ -42,6 +48,7 @@ class RowConstraints {
   runtime::Task<absl::Status> AwaitBound(const Row* row) const;
 
  private:
+  bool Keeps(const ComputedColumn& generated, const Row& row) const;
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status JudgeBound(const absl::StatusOr<bool>& holds, const Row& row) const;
   // Returns the violation of CHECK number `check` if `result` is false.
@@ -54,6 +61,7 @@ class RowConstraints {
   const bool waits_;
   absl::InlinedVector<size_t, 16> not_null_;
   std::vector<size_t> ignored_;
+  AttributeSet kept_;  // The generated columns that an update does not compute.
 };
 
 // Returns the error 23505 for duplicate values of the columns of `index`.

@@ -127,6 +127,7 @@ absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
       rows_.TakeValues(tree_.SourceOf(*after), std::move(left), after);
       ASSIGN_OR_RETURN(routed, FindLeaf(*after));
     }
+    if (!routed.stays) routed.changer->constraints().ClearKept(&routed.row);
     RETURN_IF_ERROR(routed.changer->PrepareAtOnce(&routed.row));
     rows_.Take(routed.leaf, std::move(routed.row), after);
     return absl::OkStatus();

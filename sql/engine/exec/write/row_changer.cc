@@ -28,7 +28,9 @@ RowChanger::RowChanger(const TableRules* rules, const std::vector<size_t>* assig
                       : std::make_unique<PartitionChanger>(rules, assigned, context)),
       constraints_(rules, context),
       // A trigger may change any column.
-      writer_(rules, Precede(Trigger::kUpdate) ? nullptr : assigned, context) {}
+      writer_(rules, Precede(Trigger::kUpdate) ? nullptr : assigned, context) {
+  if (assigned != nullptr && !Precede(Trigger::kUpdate)) constraints_.AssignOnly(*assigned);
+}
 
 RowChanger::~RowChanger() = default;
 
@@ -84,6 +86,7 @@ Task<absl::StatusOr<bool>> RowChanger::Prepare(const Row* before, Row* after) {
   if (!kept || after == nullptr) co_return kept;
   if (partitions_ || constraints_.waits() || has_policies())
     co_return co_await Check(before, after);
+  if (before == nullptr) constraints_.ClearKept(after);
   CO_RETURN_IF_ERROR(constraints_.Apply(after));
   co_return true;
 }
@@ -97,6 +100,7 @@ Task<absl::StatusOr<bool>> RowChanger::Check(const Row* before, Row* after) {
   }
   const RowConstraints& constraints = routed ? routed->changer->constraints_ : constraints_;
   Row* const stored = routed ? &routed->row : after;
+  if (before == nullptr || (routed && !routed->stays)) constraints.ClearKept(stored);
   CO_RETURN_IF_ERROR(co_await constraints.Generate(stored));
   if (has_policies()) {
     if (routed) partitions_->rows().TakeValues(routed->leaf, *stored, after);
