@@ -7,7 +7,7 @@ CREATE FUNCTION mood_of(n int) RETURNS mood IMMUTABLE RETURN 'glad'::mood;
 CREATE OPERATOR = (LEFTARG = mood, RIGHTARG = text, FUNCTION = is_mood, COMMUTATOR = =,
   NEGATOR = OPERATOR("Ops".<>), RESTRICT = eqsel, JOIN = eqjoinsel);
 CREATE OPERATOR "Ops".+ (LEFTARG = bigint, RIGHTARG = bigint, FUNCTION = int8mul);
-CREATE OPERATOR "Ops".< (LEFTARG = text, RIGHTARG = text, FUNCTION = texteq, NEGATOR = <>, HASHES);
+CREATE OPERATOR "Ops".< (LEFTARG = text, RIGHTARG = text, FUNCTION = texteq, NEGATOR = ^@, HASHES);
 CREATE OPERATOR @! (RIGHTARG = anyarray, FUNCTION = cardinality);
 COMMENT ON OPERATOR "Ops".+ (bigint, bigint) IS 'multiplies';
 COMMENT ON OPERATOR "Ops".< (text, text) IS 'equals';

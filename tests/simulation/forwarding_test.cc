@@ -326,10 +326,8 @@ TEST_F(ForwardedTrips, AreFewForCreateTable) {
   EXPECT_THAT(used.last, testing::StartsWith("7"));
   for (const char* const own : {"CREATE TEMP TABLE c (n int)", "CREATE TABLE pg_temp.c (n int)"})
     EXPECT_EQ(Play({{own}, far}).forwarded, 0);
-  EXPECT_EQ(
-      Play({{"SELECT set_config('search_path', 'PG_TEMP', false)", "CREATE TABLE c (n int)"}, far})
-          .forwarded,
-      0);
+  const std::string folded = "SELECT set_config('search_path', 'PG_TEMP', false)";
+  EXPECT_EQ(Play({{folded, "CREATE TABLE c (n int)"}, far}).forwarded, 0);
 }
 
 // --- What the client sees ---
