@@ -3,33 +3,46 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
+#include <variant>
 
 #include "server/node_builtins.h"
 #include "sql/engine/expression/function_library.h"
 #include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/views/catalog_rows.h"
 #include "sql/services/audit/auditing.h"
 
 namespace server {
 namespace {
 
+// A call of such a function fails before it does anything.
+bool IsRefused(const sql::Function& function) {
+  return std::ranges::any_of(sql::RefusedFunctions(), [&](const sql::FunctionEntry& entry) {
+    return function.plain() == std::get<sql::PlainBody>(entry.body);
+  });
+}
+
 template <typename Predicate>
 std::set<std::string> NamesOfUnauditedFunctions(Predicate chosen) {
   std::set<std::string> names;
   for (const sql::Function* const function : NodeBuiltins().functions->numbered()) {
-    if (sql::AuditEventOf(*function) == nullptr && chosen(*function)) names.insert(function->name);
+    if (sql::AuditEventOf(*function) == nullptr && chosen(*function) && !IsRefused(*function))
+      names.insert(function->name);
   }
   return names;
 }
 
 TEST(AuditedFunctions, ThePrivilegedOnesWithoutARecordOnlyRead) {
-  EXPECT_THAT(
-      NamesOfUnauditedFunctions([](const sql::Function& function) {
-        return !sql::IsOpenToPublic(function) && !function.Has(sql::kAuditsItself);
-      }),
-      testing::UnorderedElementsAre("audit_between", "await_job", "check_problems", "pg_relpages",
-                                    "pgstattuple", "pgstattuple_approx", "table_history"));
+  EXPECT_THAT(NamesOfUnauditedFunctions([](const sql::Function& function) {
+                return !sql::IsOpenToPublic(function) && !function.Has(sql::kAuditsItself);
+              }),
+              testing::UnorderedElementsAre("audit_between", "await_job", "check_problems",
+                                            "pg_current_logfile", "pg_relpages",
+                                            "pg_replication_origin_oid",
+                                            "pg_replication_origin_session_is_setup", "pgstattuple",
+                                            "pgstattuple_approx", "table_history"));
 }
 
 TEST(AuditedFunctions, TheOpenOnesWithALastingEffectNeedNoSpecialRight) {

@@ -79,6 +79,11 @@ EXPLAINED = [
         lambda pair: pair.states == ("0A000", "42501") and "row-level security" in pair.ours.tag,
     ),
     Explained(
+        "docs/develop/sql.md",
+        "Older minor releases of PostgreSQL let an upsert update a row that its view hides.",
+        lambda pair: pair.ours.state == "55000" and "not visible through view" in pair.ours.tag,
+    ),
+    Explained(
         "docs/develop/schema.md",
         "Another error about a row may come before that of an exclusion constraint.",
         lambda pair: pair.theirs.state == "23P01"

@@ -14,7 +14,7 @@ sys.path += [str(HERE.parents[1] / folder) for folder in ("applications", "clust
 from databases import HAS_POSTGRESQL, postgresql
 from node_process import LIMIT
 from sessions import SERVER_FLAGS, Sessions
-from story import DIFFERS, FAULT, SKIPS, STOPS, blocks
+from story import DIFFERS, FAULT, SKIPS, STOPS, VARIES, blocks
 
 SKIPPED = 77
 # This follows a statement that fails in Isochron, so that it has no effect in PostgreSQL either.
@@ -126,7 +126,7 @@ def judge(port, path):
             if block.mark == STOPS:
                 return
             lines = player.difference(block)
-            marked = block.mark in (DIFFERS, FAULT)
+            marked = block.mark in (DIFFERS, FAULT) or (block.mark == VARIES and bool(lines))
             if bool(lines) != marked:
                 print(f"{path.name}:{block.line}:", *block.statement,
                       *(lines or ["No difference: remove the mark."]), "", sep="\n", flush=True)

@@ -7,7 +7,8 @@ from typing import Iterator
 
 # The comments that tell what PostgreSQL does with a block. README.md describes them.
 DIFFERS, FAULT, SKIPS, STOPS = "differs", "known fault", "PostgreSQL skips", "PostgreSQL stops"
-_MARK = re.compile(f"# ({DIFFERS}|{FAULT}|{SKIPS}|{STOPS}): \\S")
+VARIES = "PostgreSQL varies"
+_MARK = re.compile(f"# ({DIFFERS}|{FAULT}|{SKIPS}|{STOPS}|{VARIES}): \\S")
 _ALSO = "# PostgreSQL also runs: "
 
 

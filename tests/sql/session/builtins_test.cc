@@ -103,6 +103,8 @@ TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
   CreateSchema("one");
   CreateSchema("two");
   Query("CREATE TEMP TABLE parent (id int PRIMARY KEY DEFAULT 1)");
+  Query("CREATE EXTENSION vector");
+  Query("CREATE TABLE items (v vector(2)); CREATE INDEX ON items USING hnsw (v vector_l2_ops)");
   Query("ANALYZE");
   for (const auto& record : SessionBuiltins().view_records) {
     const SystemView* const view = record.second;

@@ -59,6 +59,13 @@ absl::Status FailCheckOption(const Function&, Arguments arguments, const Evaluat
        .detail = absl::StrCat("Failing row contains (", absl::StrJoin(values, ", "), ").")});
 }
 
+// The argument is the view's name.
+absl::Status FailHiddenRow(const Function&, Arguments arguments, const Evaluation&, Datum*) {
+  return SqlError(
+      sqlstate::kNotInPrerequisiteState,
+      absl::StrCat("conflicting row is not visible through view \"", arguments[0].text(), "\""));
+}
+
 void AddTraitsOfTriggers(const TableRules& rules, Binding* binding) {
   for (const BoundTrigger& trigger : rules.triggers) {
     // The statement's other calls decide whether it goes row by row.
@@ -299,6 +306,28 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
         MakeExpression(kBooleanType, OrExpression{{visible, MakeExpression(kBooleanType, fail)}}));
   }
   return checks;
+}
+
+absl::StatusOr<ExpressionPtr> ChangeTarget::GuardConflict(const ViewScopes& scopes,
+                                                          ExpressionPtr condition,
+                                                          Found* found) const {
+  static const Function kFail{.name = "fail_hidden_row",
+                              .arguments = {},
+                              .result = kBooleanType,
+                              .body = FailHiddenRow,
+                              .volatility = Volatility::kVolatile};
+  for (size_t i = views_.size(); i-- > 0;) {
+    const View& view = views_[i];
+    if (view.query->where == nullptr) continue;
+    const WithinView within(binding_, view.definition);
+    ExpressionBinder binder(binding_, &scopes[i], kWhere, found);
+    ASSIGN_OR_RETURN(const ExpressionPtr visible, binder.BindCondition(*view.query->where));
+    if (condition == nullptr) condition = MakeConstant(kBooleanType, Datum(true));
+    const Call fail{&kFail, {MakeConstant(kTextType, Datum(view.definition->name))}};
+    CaseExpression guarded{{{visible, condition}}, MakeExpression(kBooleanType, fail)};
+    condition = MakeExpression(kBooleanType, std::move(guarded));
+  }
+  return condition;
 }
 
 bool ChangeTarget::is_read() const { return std::ranges::count(reads_.back().columns, 1) > 0; }

@@ -51,6 +51,10 @@ class ChangeTarget {
   // Returns conditions on a new row that hold or else fail with 44000 (WITH CHECK OPTION).
   absl::StatusOr<std::vector<ExpressionPtr>> BindCheckOptions(const ViewScopes& scopes,
                                                               Attribute first, Found* found) const;
+  // Returns an upsert's `condition`, which may be null, behind a test that fails the statement if a
+  // view hides the existing row.
+  absl::StatusOr<ExpressionPtr> GuardConflict(const ViewScopes& scopes, ExpressionPtr condition,
+                                              Found* found) const;
 
   // --- Rights. Call these after all clauses of the statement are bound. ---
 

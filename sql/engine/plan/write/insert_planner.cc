@@ -449,8 +449,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   binding_.row_versions().unstored.Add(excluded);
   Found found{.reach = Found::Reach::kSometimes};  // Only the rows with a conflict reach these.
   Scope scope(nullptr, &with_);
-  // As in PostgreSQL, the existing row may be one that a view hides.
-  RETURN_IF_ERROR(target_->AddTo(&scope, insert.table, existing, &found).status());
+  ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, insert.table, existing, &found));
   InsertPlan::Conflict plan;
   ExpressionBinder keys(&binding_, &scope, {.name = "index expression", .subqueries = false},
                         &found);
@@ -474,6 +473,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   if (conflict.where != nullptr) {
     ASSIGN_OR_RETURN(plan.condition, binder.BindCondition(*conflict.where));
   }
+  ASSIGN_OR_RETURN(plan.condition, target_->GuardConflict(views, plan.condition, &found));
   RETURN_IF_ERROR(PassStampsOn(plan, excluded, inserted));
 
   Layout layout = RowLayout(table(), existing);
