@@ -80,7 +80,7 @@ std::string StatementOfChange(char action, const StreamedTable& table, MessageFi
                         ") OVERRIDING SYSTEM VALUE VALUES (", absl::StrJoin(now, ", "), ")");
   }
   // Without a key, a subscription compares all columns, as DISTINCT does.
-  const std::string compares =
+  std::string compares =
       table.own_key.empty()
           ? absl::StrCat("SELECT DISTINCT ", columns, " FROM ONLY ", table.name, " LIMIT 0;")
           : "";
@@ -160,7 +160,7 @@ absl::StatusOr<std::string> FindFailingChange(const Side& isochron, const Side& 
     // A key with a generated column does not stop an insert.
     if (!fault.empty() && (action != 'I' || table.own_key.empty()))
       return absl::StrCat(fault, " (table ", table.name, ")");
-    const absl::Status applied = session.Run(StatementOfChange(action, table, &fields));
+    absl::Status applied = session.Run(StatementOfChange(action, table, &fields));
     // A subscription may set any column, and waits for any lock.
     if (sql::HasState(applied, sql::sqlstate::kGeneratedAlways) ||
         sql::HasState(applied, sql::sqlstate::kLockNotAvailable))

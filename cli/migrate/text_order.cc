@@ -30,7 +30,7 @@ constexpr const char* kOtherSamples[] = {"ä", "Ä", "å", "é", "ß", "ñ", "ø
 absl::StatusOr<std::string> SamplesOf(Side* source) {
   std::string samples = kAsciiSamples;
   for (const char* const sample : kOtherSamples) {
-    const absl::Status known = source->Run("SELECT " + QuotedText(sample));
+    absl::Status known = source->Run("SELECT " + QuotedText(sample));
     if (IsWorthAnotherTry(known)) return known;
     if (known.ok()) absl::StrAppend(&samples, ", ", QuotedText(sample));
   }

@@ -23,6 +23,7 @@
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/migration/commits.h"
 #include "sql/engine/syntax/trees/schema_statement.h"
+#include "txn/calls/shard_map.h"
 
 namespace sql {
 

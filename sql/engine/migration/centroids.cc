@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/world/blocking.h"
 #include "runtime/world/world.h"
 #include "sql/engine/catalog/features.h"

@@ -8,6 +8,7 @@
 
 #include "runtime/admission/account.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/world/blocking.h"
 #include "sql/engine/catalog/features.h"
 #include "sql/engine/exec/vector_upkeep.h"

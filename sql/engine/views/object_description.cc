@@ -10,6 +10,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/object_kinds.h"
+#include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/objects/text_search.h"
 #include "sql/engine/expression/function_library.h"
 #include "sql/engine/expression/functions/object_text.h"

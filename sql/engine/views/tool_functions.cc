@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/rights/rights.h"
+#include "sql/engine/expression/functions/object_lookup.h"
 #include "sql/engine/expression/functions/object_text.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/print/names.h"

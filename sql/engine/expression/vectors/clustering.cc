@@ -184,13 +184,14 @@ absl::StatusOr<std::shared_ptr<const CentroidTree>> PointSample::Cluster() {
   // The points are in a random order. Leaves that start from single points find the small groups of
   // similar rows, which halving would scatter.
   std::vector<Points> groups;
+  groups.reserve(leaves);
   for (size_t i = 0; i < leaves; ++i) groups.push_back({shaping[i]});
   CentroidTree tree;
   for (size_t round = 1; !groups.empty(); ++round) {
     tree = TreeOver(groups);
     if (round == kRounds) break;
     ASSIGN_OR_RETURN(groups, GroupByLeaf(tree, shaping));
-    groups = Balanced(std::move(groups), shaping.size() / leaves);
+    groups = Balanced(std::move(groups), shaping.size() / std::max<size_t>(leaves, 1));
   }
   ASSIGN_OR_RETURN(const auto rounded, CentroidTree::Decode(tree.Encode()));
   ASSIGN_OR_RETURN(groups, GroupByLeaf(*rounded, held_back));
