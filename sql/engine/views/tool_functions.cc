@@ -13,6 +13,7 @@
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/expression/functions/object_lookup.h"
 #include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/print/names.h"
 #include "sql/engine/rows/index_classes.h"
