@@ -31,7 +31,7 @@
 #include "server/disk_wait.h"
 #include "server/node_logins.h"
 #include "sql/engine/catalog/key_space.h"
-#include "sql/engine/expression/functions/random_uuid.h"
+#include "sql/engine/expression/functions/identifiers/random_uuid.h"
 #include "storage/store/guards/whole_file.h"
 
 namespace server {

@@ -1,6 +1,6 @@
 #include "sql/assembly/session_builtins.h"
 
-#include "sql/engine/expression/functions/commit_timestamp.h"
+#include "sql/engine/expression/functions/times/commit_timestamp.h"
 #include "sql/engine/system/system_tables.h"
 #include "sql/engine/views/catalog_builtins.h"
 #include "sql/engine/views/catalog_rows.h"

@@ -10,7 +10,7 @@
 
 #include "server/node_builtins.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/views/catalog_rows.h"
 #include "sql/services/audit/auditing.h"
 

@@ -8,7 +8,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/levels/cluster_level.h"
 #include "sql/engine/commands/transaction_control.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/frame/features.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/settings/setting_table.h"

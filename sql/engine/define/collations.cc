@@ -13,7 +13,7 @@
 #include "sql/engine/define/extension_members.h"
 #include "sql/engine/define/features.h"
 #include "sql/engine/define/names.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/types/text/collation.h"
 

@@ -12,7 +12,7 @@
 #include "sql/engine/define/owners.h"
 #include "sql/engine/define/rights/roles.h"
 #include "sql/engine/define/tables/triggers.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 
 namespace sql::define {
 namespace {

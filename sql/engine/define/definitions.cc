@@ -16,9 +16,9 @@
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/user_types.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/object_lookup.h"
-#include "sql/engine/expression/functions/object_text.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/plan/binding.h"
 #include "sql/engine/plan/definitions/definition_level.h"
 

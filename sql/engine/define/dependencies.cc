@@ -17,7 +17,7 @@
 #include "sql/engine/define/tables/indexes.h"
 #include "sql/engine/define/tables/interleaving.h"
 #include "sql/engine/define/tables/partitions.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/operator_lookup.h"
 #include "sql/engine/expression/routine_text.h"
 #include "sql/engine/types/type_definition.h"

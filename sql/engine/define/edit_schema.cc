@@ -31,7 +31,7 @@
 #include "sql/engine/define/tables/rebuilds.h"
 #include "sql/engine/define/tables/row_work.h"
 #include "sql/engine/define/user_types.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/plan/definitions/definition_level.h"
 #include "sql/engine/plan/write/stamped_columns.h"
 #include "sql/engine/rows/index_classes.h"

@@ -11,7 +11,7 @@
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/owners.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/type_definition.h"
 
 namespace sql::define {

@@ -13,7 +13,7 @@
 #include "sql/engine/define/namespaces.h"
 #include "sql/engine/define/routines/operators.h"
 #include "sql/engine/define/routines/routine_names.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 
 namespace sql::define {
 namespace {

@@ -10,7 +10,7 @@
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/define/columns.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/error.h"
 
 namespace sql {

@@ -14,7 +14,7 @@
 #include "sql/engine/define/collations.h"
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/extension_members.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 
 namespace sql::define {
 namespace {

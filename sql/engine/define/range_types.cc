@@ -17,7 +17,7 @@
 #include "sql/engine/define/routines/routines.h"
 #include "sql/engine/define/user_types.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/expression/resolver/range_calls.h"
 #include "sql/engine/plan/bind/type_name.h"
 #include "sql/engine/print/names.h"

@@ -15,7 +15,7 @@
 #include "sql/engine/define/drop.h"
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/names.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/numbers/number_text.h"
 
 namespace sql::define {

@@ -16,7 +16,7 @@
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/tables/constraints.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/rows/column_coding.h"
 #include "sql/engine/types/enum_value.h"
 #include "sql/engine/types/nested_bytes.h"

@@ -12,7 +12,7 @@
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/expression/function_library.h"
 #include "sql/engine/expression/function_text.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/resolver/routine_choice.h"
 #include "sql/engine/expression/routine_text.h"

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/expression/functions/object_lookup.h"
-#include "sql/engine/expression/functions/range_constructors.h"
+#include "sql/engine/expression/functions/containers/range_constructors.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/type_definition.h"
 

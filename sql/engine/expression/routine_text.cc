@@ -10,7 +10,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/operator_lookup.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/routine_function.h"

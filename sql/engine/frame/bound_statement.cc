@@ -6,7 +6,7 @@
 
 #include "runtime/base/recycled.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/row_addresses.h"
 #include "sql/engine/types/altered_types.h"
 #include "sql/engine/types/error.h"

@@ -11,7 +11,7 @@
 #include "sql/engine/catalog/objects/standby_errors.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/frame/row_versions.h"
 #include "sql/engine/frame/session_sequences.h"
 #include "sql/engine/frame/shared/loop_shared.h"

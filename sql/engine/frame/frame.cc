@@ -11,7 +11,7 @@
 #include "sql/engine/catalog/rights/privileges.h"
 #include "sql/engine/exec/open_partitions.h"
 #include "sql/engine/exec/trigger_call.h"
-#include "sql/engine/expression/functions/row_ids.h"
+#include "sql/engine/expression/functions/identifiers/row_ids.h"
 #include "sql/engine/frame/builtin_calls.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/loop_access.h"

@@ -19,7 +19,7 @@
 #include "sql/engine/catalog/objects/standby_errors.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/exec/trigger_call.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/features.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/past_reads.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/cursor_row.h"
 #include "sql/engine/frame/forwarding.h"
 #include "sql/engine/frame/query_run.h"

@@ -16,7 +16,7 @@
 #include "sql/engine/expression/batches/column_batch.h"
 #include "sql/engine/expression/evaluator.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/expression/terms/inverted_index.h"
 #include "sql/engine/migration/build_keys.h"
 #include "sql/engine/migration/entry_list.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/literals.h"
 #include "sql/engine/plan/bind/operator_binder.h"
 #include "sql/engine/plan/bind/resolution.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/terms/term_query.h"
 #include "sql/engine/plan/conditions/implied_bounds.h"
 #include "sql/engine/plan/conditions/normal_form.h"

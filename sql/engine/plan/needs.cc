@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/plan/planned_statement.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/internal_error.h"

@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/metrics/log.h"
 #include "runtime/tasks/executor.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/session/recorded_text.h"
 #include "sql/engine/syntax/scanning/lexeme.h"

@@ -2,8 +2,8 @@
 
 #include "runtime/base/status_macros.h"
 #include "runtime/levels/cluster_level.h"
-#include "sql/engine/expression/functions/job_login.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/job_login.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/system/features.h"

@@ -9,7 +9,7 @@
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/coordination/coordination.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/session_sequences.h"
 #include "sql/engine/frame/shared/loop_shared.h"

@@ -10,8 +10,8 @@
 
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/object_lookup.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/rows/row_codec.h"
 #include "sql/engine/system/system_tables.h"

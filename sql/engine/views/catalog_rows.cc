@@ -4,7 +4,7 @@
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/views/view_rows.h"
 
 namespace sql {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/engine/catalog/layout/inheritance.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/views/catalog_rows.h"
 
 namespace sql {

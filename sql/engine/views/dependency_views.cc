@@ -10,7 +10,7 @@
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/objects/text_search.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/rows/index_classes.h"
 #include "sql/engine/views/catalog_rows.h"
 

@@ -12,7 +12,7 @@
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/expression/routine_text.h"
 #include "sql/engine/types/text/collation.h"

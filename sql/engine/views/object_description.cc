@@ -13,7 +13,7 @@
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/objects/text_search.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/expression/operator_lookup.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/wrap.h"

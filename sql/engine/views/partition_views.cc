@@ -5,7 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "sql/engine/catalog/layout/partition_map.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/types/text/collation.h"
 #include "sql/engine/views/catalog_rows.h"
 #include "sql/engine/views/view_rows.h"

@@ -11,7 +11,7 @@
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/rights/cluster_privileges.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/views/catalog_rows.h"
 
 namespace sql {

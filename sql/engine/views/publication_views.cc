@@ -6,7 +6,7 @@
 
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/objects/publication.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/types/containers/array_shape.h"
 #include "sql/engine/types/error.h"

@@ -9,7 +9,7 @@
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/expression/function_library.h"
 #include "sql/engine/expression/function_text.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/expression/resolver/routine_choice.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/expression/routine_text.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 
 namespace sql {
 namespace {

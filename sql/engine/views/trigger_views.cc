@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/trigger_text.h"
+#include "sql/engine/expression/functions/objects/trigger_text.h"
 #include "sql/engine/views/catalog_rows.h"
 
 namespace sql {

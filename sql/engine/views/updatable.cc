@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sql/engine/expression/functions/identifier.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/plan/planner.h"
 #include "sql/engine/syntax/parse.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/frame/results/first_value.h"
 #include "sql/engine/wire/conversation.h"
 

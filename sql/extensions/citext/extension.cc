@@ -5,7 +5,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/builtins/extensions.h"
 #include "sql/engine/expression/casts/casts.h"
-#include "sql/engine/expression/functions/aggregates.h"
+#include "sql/engine/expression/functions/aggregates/aggregates.h"
 #include "sql/engine/types/binary_format.h"
 #include "sql/engine/types/plain_values.h"
 #include "sql/engine/types/text/folded_text.h"

@@ -5,7 +5,7 @@
 
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/casts/casts.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/resolver/subscripts.h"
 #include "sql/engine/rows/index_classes.h"
 #include "sql/engine/types/error.h"

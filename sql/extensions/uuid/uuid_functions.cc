@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/random_uuid.h"
+#include "sql/engine/expression/functions/identifiers/random_uuid.h"
 #include "sql/engine/expression/registry.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/types/time/calendar.h"

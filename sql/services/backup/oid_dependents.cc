@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/objects/routine.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/syntax/trees/resolved.h"
 #include "sql/engine/types/type_definition.h"

@@ -10,7 +10,7 @@
 #include "sql/engine/catalog/object_kinds.h"
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/rights/privileges.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/syntax/trees/resolved.h"
 #include "sql/engine/types/containers/range.h"
 #include "sql/engine/types/text/collation.h"

@@ -18,7 +18,7 @@
 #include "sql/engine/catalog/objects/user_operator.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/rights/privileges.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/type_definition.h"
 #include "sql/services/backup/restored_results.h"

@@ -7,7 +7,7 @@
 #include "sql/engine/catalog/objects/range_parts.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/define/dependencies.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/types/error.h"
 
 namespace sql::backup {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/type_category.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/types/text/utf8.h"

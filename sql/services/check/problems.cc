@@ -6,7 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/print/names.h"
 #include "sql/engine/rows/row_codec.h"
 #include "sql/engine/types/error.h"

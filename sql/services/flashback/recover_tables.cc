@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/objects/standby_errors.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/session_sequences.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/shared/loop_shared.h"

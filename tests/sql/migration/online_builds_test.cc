@@ -10,7 +10,7 @@
 #include "runtime/simulated/trace.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {

@@ -1,8 +1,8 @@
 // Definition: the query of a view, or an expression of a table or a domain, as the catalog has it.
 //
 // It is a resolved syntax tree (sql/engine/syntax/trees/resolved.h), so it means the same after
-// every rename and in every session. sql/engine/expression/functions/stored_tree.h makes and opens
-// it. Its record has the tree from level 2, and SQL text below that (docs/formats.md,
+// every rename and in every session. sql/engine/expression/functions/objects/stored_tree.h makes
+// and opens it. Its record has the tree from level 2, and SQL text below that (docs/formats.md,
 // "Definitions").
 #ifndef SQL_ENGINE_CATALOG_OBJECTS_DEFINITION_H_
 #define SQL_ENGINE_CATALOG_OBJECTS_DEFINITION_H_

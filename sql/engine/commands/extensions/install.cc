@@ -15,7 +15,7 @@
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/commands/extensions/package.h"
 #include "sql/engine/commands/extensions/script.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
 #include "sql/engine/types/error.h"
 

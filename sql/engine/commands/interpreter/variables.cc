@@ -13,7 +13,7 @@
 #include "sql/engine/commands/interpreter/conversion.h"
 #include "sql/engine/commands/interpreter/raise.h"
 #include "sql/engine/expression/evaluator.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/resolver/subscripts.h"
 #include "sql/engine/frame/settings/search_path.h"
 #include "sql/engine/plan/bind/type_name.h"

@@ -9,7 +9,7 @@
 
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/rights/privileges.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/transaction/large_object.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
 #include "sql/engine/syntax/trees/schema_statement.h"

@@ -9,7 +9,7 @@
 #include "sql/engine/catalog/layout/inheritance.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/define/named_objects.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/shared/table_sampler.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/plan/bind/table_expression.h"

@@ -10,7 +10,7 @@
 #include "runtime/tasks/sleep.h"
 #include "sql/engine/define/named_objects.h"
 #include "sql/engine/define/tables/indexes.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/results/first_value.h"
 #include "sql/engine/frame/run_statement.h"

@@ -17,7 +17,7 @@
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/catalog/records/catalog_rows.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/settings/search_path.h"
 #include "sql/engine/frame/transact.h"

@@ -8,8 +8,8 @@
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/rights/grants.h"
 #include "sql/engine/define/routines/routine_names.h"
-#include "sql/engine/expression/functions/function_rights.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/type_definition.h"
 
 namespace sql::define {

@@ -11,7 +11,7 @@
 #include "sql/engine/define/extension_members.h"
 #include "sql/engine/define/features.h"
 #include "sql/engine/define/rights/roles.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 
 namespace sql::define {
 namespace {

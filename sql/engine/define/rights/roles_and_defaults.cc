@@ -18,7 +18,7 @@
 #include "sql/engine/define/owners.h"
 #include "sql/engine/define/placements/placements.h"
 #include "sql/engine/define/rights/roles.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/plan/definitions/stored_results.h"
 #include "sql/engine/types/format.h"
 

@@ -13,7 +13,7 @@
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/routines/routine_names.h"
 #include "sql/engine/define/routines/routines.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/expression/resolver/routine_choice.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/expression/routine_text.h"

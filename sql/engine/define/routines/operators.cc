@@ -19,7 +19,7 @@
 #include "sql/engine/define/routines/routine_names.h"
 #include "sql/engine/expression/casts/casts.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/engine/expression/functions/objects/function_rights.h"
 #include "sql/engine/expression/operator_lookup.h"
 #include "sql/engine/expression/resolver/missing_overloads.h"
 #include "sql/engine/expression/routine_function.h"

@@ -19,7 +19,7 @@
 #include "sql/engine/define/tables/storage_hints.h"
 #include "sql/engine/define/user_types.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/plan/attribute.h"
 #include "sql/engine/plan/binding.h"
 #include "sql/engine/syntax/parse.h"

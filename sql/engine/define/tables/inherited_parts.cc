@@ -19,7 +19,7 @@
 #include "sql/engine/define/tables/partitions.h"
 #include "sql/engine/define/tables/same_column_type.h"
 #include "sql/engine/define/tables/triggers.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 
 namespace sql::define {
 

@@ -15,7 +15,7 @@
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/tables/indexes.h"
 #include "sql/engine/define/tables/interleaving.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/plan/definitions/key_libraries.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/text/collation.h"

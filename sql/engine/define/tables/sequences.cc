@@ -14,7 +14,7 @@
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/features.h"
 #include "sql/engine/define/names.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/plan/bind/type_name.h"
 
 namespace sql::define {

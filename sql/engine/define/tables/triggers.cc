@@ -17,7 +17,7 @@
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/tables/partitions.h"
-#include "sql/engine/expression/functions/trigger_text.h"
+#include "sql/engine/expression/functions/objects/trigger_text.h"
 
 namespace sql::define {
 namespace {

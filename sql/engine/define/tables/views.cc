@@ -20,7 +20,7 @@
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/tables/indexes.h"
 #include "sql/engine/define/tables/same_column_type.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/plan/definitions/definition_binder.h"
 #include "sql/engine/types/format.h"
 #include "sql/engine/types/text/collation.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/exec/step.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 #include "sql/engine/rows/column_coding.h"
 #include "sql/engine/types/error.h"

@@ -12,7 +12,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/exec/write/constraints.h"
 #include "sql/engine/expression/evaluate.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/plan/bind/table_expression.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/internal_error.h"

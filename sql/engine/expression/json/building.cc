@@ -14,7 +14,7 @@
 #include "absl/types/span.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/casts/casts.h"
-#include "sql/engine/expression/functions/aggregates.h"
+#include "sql/engine/expression/functions/aggregates/aggregates.h"
 #include "sql/engine/expression/registry.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/types/containers/array_shape.h"

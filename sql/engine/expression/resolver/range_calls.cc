@@ -8,7 +8,7 @@
 #include "sql/engine/catalog/objects/range_parts.h"
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/expression/type_category.h"
 #include "sql/engine/types/containers/range.h"

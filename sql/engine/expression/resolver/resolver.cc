@@ -20,7 +20,7 @@
 #include "sql/engine/expression/evaluate.h"
 #include "sql/engine/expression/function.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/literals.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/resolver/choose.h"

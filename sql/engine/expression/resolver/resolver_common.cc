@@ -9,7 +9,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/function.h"
 #include "sql/engine/expression/function_library.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/expression/resolver/former_types.h"
 #include "sql/engine/expression/shared_operands.h"

@@ -15,7 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/expression/casts/user_casts.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/json/jsonb_edits.h"
 #include "sql/engine/expression/type_category.h"
 #include "sql/engine/types/containers/array_shape.h"

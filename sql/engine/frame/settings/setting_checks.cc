@@ -13,7 +13,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/objects/text_search.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/settings/search_path.h"

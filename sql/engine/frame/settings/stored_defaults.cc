@@ -13,7 +13,7 @@
 #include "sql/engine/catalog/layout/placement_uses.h"
 #include "sql/engine/catalog/rights/guarded_settings.h"
 #include "sql/engine/catalog/rights/rights.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/frame/settings/history_settings.h"
 #include "sql/engine/frame/settings/setting_table.h"
 #include "sql/engine/types/numbers/number_text.h"

@@ -19,7 +19,7 @@
 #include "sql/engine/catalog/leases/versioned_catalog.h"
 #include "sql/engine/coordination/coordination.h"
 #include "sql/engine/exec/execute.h"
-#include "sql/engine/expression/functions/row_ids.h"
+#include "sql/engine/expression/functions/identifiers/row_ids.h"
 #include "sql/engine/frame/shared/counted_tables.h"
 #include "sql/engine/frame/shared/database_options.h"
 #include "sql/engine/frame/shared/forwarder.h"

@@ -20,7 +20,7 @@
 #include "runtime/metrics/metrics.h"
 #include "runtime/tasks/task.h"
 #include "runtime/world/world.h"
-#include "sql/engine/expression/functions/row_ids.h"
+#include "sql/engine/expression/functions/identifiers/row_ids.h"
 #include "sql/engine/frame/shared/learned_locks.h"
 #include "sql/engine/frame/shared/session_record.h"
 #include "sql/engine/frame/shared/statistics_keeper.h"

@@ -7,7 +7,7 @@
 
 #include "sql/engine/catalog/objects/object.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/type_category.h"
 #include "sql/engine/plan/binding.h"
 #include "sql/engine/types/type.h"

@@ -13,7 +13,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/layout/across_partitions.h"
 #include "sql/engine/expression/casts/casts.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/plan/bind/table_expression.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 #include "sql/engine/types/error.h"

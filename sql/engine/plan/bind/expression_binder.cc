@@ -10,7 +10,7 @@
 #include "runtime/levels/release.h"
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/expression/evaluate.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/registered.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/expression/shared_operands.h"

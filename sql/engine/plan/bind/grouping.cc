@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/aggregates.h"
+#include "sql/engine/expression/functions/aggregates/aggregates.h"
 #include "sql/engine/plan/bind/resolution.h"
 #include "sql/engine/types/error.h"
 

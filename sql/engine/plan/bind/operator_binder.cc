@@ -8,7 +8,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/expression/casts/casts.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/operator_lookup.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/expression/shared_operands.h"

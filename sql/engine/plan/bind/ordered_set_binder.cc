@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/aggregates.h"
+#include "sql/engine/expression/functions/aggregates/aggregates.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/plan/bind/expression_binder.h"
 #include "sql/engine/plan/bind/routine_aggregate.h"

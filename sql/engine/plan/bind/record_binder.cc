@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/row_addresses.h"
 #include "sql/engine/plan/bind/column_name.h"
 #include "sql/engine/plan/bind/expression_binder.h"

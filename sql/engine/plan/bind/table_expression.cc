@@ -12,7 +12,7 @@
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/catalog/layout/inheritance.h"
 #include "sql/engine/expression/evaluate.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 #include "sql/engine/plan/definitions/definition_binder.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/builtins/extensions.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/plan/bind/row_identity.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/plain_values.h"

@@ -1,7 +1,7 @@
 #include "sql/engine/plan/bind/type_name.h"
 
 #include "absl/strings/str_cat.h"
-#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/objects/object_lookup.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/modifier.h"
 

@@ -11,7 +11,7 @@
 
 #include "sql/engine/expression/casts/casts.h"
 #include "sql/engine/expression/evaluate.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/plan/key_tests.h"
 #include "sql/engine/types/network.h"

@@ -11,7 +11,7 @@
 #include "sql/engine/catalog/layout/inheritance.h"
 #include "sql/engine/catalog/oids.h"
 #include "sql/engine/expression/evaluator.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/plan/attribute.h"
 #include "sql/engine/plan/conditions/conditions.h"

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/plan/bind/change_target.h"
 #include "sql/engine/plan/bind/resolution.h"
 #include "sql/engine/plan/optimize/physical_planner.h"

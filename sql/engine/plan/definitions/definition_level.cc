@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/objects/system_row_type.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/plan/binding.h"
 #include "sql/engine/plan/definitions/resolved_change.h"
 #include "sql/engine/plan/system_view.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sql/engine/expression/functions/identifier.h"
+#include "sql/engine/expression/functions/texts/identifier.h"
 #include "sql/engine/expression/library_uses.h"
 #include "sql/engine/expression/library_versions.h"
 #include "sql/engine/plan/bind/table_expression.h"

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/plan/bind/resolution.h"
 #include "sql/engine/plan/write/change_planner.h"
 #include "sql/engine/syntax/conversion/feature_names.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/type_category.h"
 #include "sql/engine/plan/definitions/resolved_change.h"
 #include "sql/engine/syntax/parse.h"

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/plan/optimize/partition_scan.h"
 #include "sql/engine/plan/system_view.h"
 #include "sql/engine/print/names.h"

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/tasks/interrupt.h"
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/plan/estimates/estimates.h"
 #include "sql/engine/types/internal_error.h"
 

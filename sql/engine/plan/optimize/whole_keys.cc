@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/functions/containers/records.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 #include "sql/engine/types/type_definition.h"
 

@@ -12,7 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "sql/engine/catalog/objects/user_operator.h"
 #include "sql/engine/expression/function.h"
-#include "sql/engine/expression/functions/stored_tree.h"
+#include "sql/engine/expression/functions/objects/stored_tree.h"
 #include "sql/engine/expression/setting_calls.h"
 #include "sql/engine/syntax/scanning/lexeme.h"
 #include "sql/engine/syntax/trees/resolved.h"

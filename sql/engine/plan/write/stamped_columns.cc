@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/layout/inheritance.h"
-#include "sql/engine/expression/functions/commit_timestamp.h"
+#include "sql/engine/expression/functions/times/commit_timestamp.h"
 #include "sql/engine/plan/bind/table_expression.h"
 #include "sql/engine/rows/column_coding.h"
 
