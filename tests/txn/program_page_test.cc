@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,7 +25,8 @@ struct CopyRows final : RowProgram {
   struct Copier final : Pass {
     explicit Copier(const CopyRows* of) : program(*of) {}
     void Add(absl::string_view key, absl::string_view value) override {
-      rows.push_back({Key(key), std::string(value)});
+      ++program.seen;
+      if (program.Wants(key)) rows.push_back({Key(key), std::string(value)});
     }
     bool is_costly() const override { return program.costly; }
     size_t output_bytes() const override { return rows.size() * program.row_bytes; }
@@ -37,7 +39,19 @@ struct CopyRows final : RowProgram {
   std::unique_ptr<Pass> Begin() const override { return std::make_unique<Copier>(this); }
   std::string ToBytes() const override { return {}; }
   bool wants_large_pages() const override { return large_pages; }
+  std::vector<KeyRange> PartsOf(const KeyRange& range) const override {
+    std::vector<KeyRange> within;
+    for (const KeyRange& part : parts) {
+      if (!Intersection(part, range).empty()) within.push_back(Intersection(part, range));
+    }
+    return within;
+  }
+  bool Wants(absl::string_view key) const {
+    return std::ranges::any_of(parts, [key](const KeyRange& part) { return part.Contains(key); });
+  }
 
+  std::vector<KeyRange> parts = {KeyRange()};
+  mutable size_t seen = 0;
   bool large_pages = false;
   bool costly = false;
   size_t row_bytes = 0;
@@ -67,8 +81,9 @@ class ProgramPages : public testing::Test {
     std::vector<ScannedRow> expected;
     storage::ScanResult all = view.Scan(request).value();
     expected.reserve(all.rows.size());
-    for (storage::Row& row : all.rows)
-      expected.push_back({std::move(row.key), std::move(row.value)});
+    for (storage::Row& row : all.rows) {
+      if (program_.Wants(row.key)) expected.push_back({std::move(row.key), std::move(row.value)});
+    }
     request.rows_max = rows_max;
     request.bytes_max = bytes_max;
     std::vector<ScannedRow> rows;
@@ -120,6 +135,28 @@ TEST_F(ProgramPages, HaveEachRowOfAFileThatIsPartlyOverwritten) {
     program_.large_pages = traits >= 2;
     for (const size_t rows_max : {1, 7, 300}) EXPECT_GT(Pages(rows_max, 900).size(), 5U);
   }
+}
+
+TEST_F(ProgramPages, ReadOnlyThePartsThatTheProgramWants) {
+  program_.parts = {{KeyOf(10), KeyOf(30)},
+                    {"000500x", "000500y"},
+                    {KeyOf(590), KeyOf(610)},
+                    {KeyOf(995), KeyOf(1005)},
+                    {KeyOf(1040), "9"}};
+  EXPECT_THAT(Pages(1000), ElementsAre(60));
+  EXPECT_EQ(program_.seen, 60);
+  for (const bool costly : {false, true}) {
+    program_.costly = costly;
+    for (const size_t rows_max : {1, 7, 20}) EXPECT_GE(Pages(rows_max).size(), 2U);
+  }
+
+  // The row cache must not take such a page for all rows of the range.
+  program_.parts = {{KeyOf(1010), KeyOf(1012)}};
+  storage::View view = rig_.NewView();
+  ProgramPage page(&program_, {.range = {KeyOf(1005), "9"}, .at = runtime::Timestamp(99)},
+                   &rig_.world().loop(0));
+  EXPECT_EQ(page.RunOn(&view, [](auto, auto, auto) {})->rows.size(), 2);
+  EXPECT_FALSE(page.has_shown_all());
 }
 
 TEST_F(ProgramPages, EndAtTheGatewayWhenTheirOutputIsLarge) {

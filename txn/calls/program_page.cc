@@ -29,7 +29,8 @@ size_t SaturatedProduct(size_t a, size_t b) { return std::min(a, SIZE_MAX / b) *
 
 ProgramPage::ProgramPage(const RowProgram* program, storage::ScanRequest request,
                          runtime::Executor* clock)
-    : pass_(program->Begin()),
+    : program_(*program),
+      pass_(program->Begin()),
       request_(std::move(request)),
       clock_(*clock),
       end_(clock->Now() + kProgramSlice),
@@ -45,7 +46,21 @@ absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(const storage::ScanResult
 }
 
 absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(storage::View* view, Watcher watch) {
+  std::vector<KeyRange> parts = request_.order == storage::ScanOrder::kForward
+                                    ? program_.PartsOf(request_.range)
+                                    : std::vector<KeyRange>{request_.range};
+  has_shown_all_ = parts.size() == 1 && parts.front() == request_.range;
+  for (KeyRange& part : parts) {
+    ASSIGN_OR_RETURN(std::optional<KeyRange> rest, Visit(view, std::move(part), watch));
+    if (rest) return Finish(std::move(rest));
+  }
+  return Finish(std::nullopt);
+}
+
+absl::StatusOr<std::optional<KeyRange>> ProgramPage::Visit(storage::View* view, KeyRange part,
+                                                           Watcher watch) {
   storage::ScanRequest wider = request_;
+  wider.range = std::move(part);
   if (row_weight_ > 1) {
     wider.rows_max = SaturatedProduct(wider.rows_max, kFileRowsPerRow);
     wider.bytes_max = SaturatedProduct(wider.bytes_max, kFileBytesPerByte);
@@ -60,9 +75,13 @@ absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(storage::View* view, Watc
     has_shown_all_ = false;
     pass_->Add(in_pieces.key, in_pieces.value);
   }
-  if (!last_key_) return Finish(std::move(result.rest));
-  RETURN_IF_ERROR(last_key_->status());
-  return Finish(RestAfter(request_, **last_key_));
+  if (last_key_) {
+    RETURN_IF_ERROR(last_key_->status());
+    return RestAfter(request_, **last_key_);
+  }
+  if (result.rest && request_.order == storage::ScanOrder::kForward)
+    result.rest->end = request_.range.end;
+  return std::move(result.rest);
 }
 
 bool ProgramPage::Wants(const storage::BlockOutline& outline) {

@@ -40,11 +40,14 @@ class ProgramPage : private storage::BlockVisitor {
   bool Wants(const storage::BlockOutline& outline) override;
   bool Take(const std::shared_ptr<const storage::RowBlock>& block,
             absl::Span<const uint16_t> rows) override;
+  // Returns what is left of the whole request, if the page ends within this part of it.
+  absl::StatusOr<std::optional<KeyRange>> Visit(storage::View* view, KeyRange part, Watcher watch);
   // These two return whether the page goes on.
   bool TakeRow(absl::string_view key, absl::string_view value);
   bool Count(size_t rows, size_t weight);
   absl::StatusOr<storage::ScanResult> Finish(std::optional<KeyRange> rest);
 
+  const RowProgram& program_;
   const std::unique_ptr<RowProgram::Pass> pass_;
   const storage::ScanRequest request_;
   runtime::Executor& clock_;

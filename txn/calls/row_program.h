@@ -69,6 +69,9 @@ class RowProgram {
   // If true, a row in a row file counts only as a fraction toward the limits of a page. The page
   // ends when output_bytes() reaches its limit on bytes.
   virtual bool wants_large_pages() const { return false; }
+  // Returns the ascending parts of `range` outside which a pass ignores all rows. A forward scan
+  // reads only these, so one call can serve many scattered ranges.
+  virtual std::vector<KeyRange> PartsOf(const KeyRange& range) const { return {range}; }
 
   // Makes one pass over rows that were already fetched.
   std::vector<ScannedRow> Run(const std::vector<ScannedRow>& rows) const {

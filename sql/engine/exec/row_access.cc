@@ -114,13 +114,15 @@ Task<absl::Status> ScanOrPostpone(const txn::ReadOnly* reads, Task<absl::Status>
 }
 
 ReadTask ScanConcurrently(txn::ReadOnly* reads, RowRead read) {
-  std::vector<txn::ScanPage> pages(read.scans.size());
+  if (read.offered.empty()) {
+    for (txn::ScanQuery& query : read.scans)
+      read.offered.emplace_back(std::move(query), read.program);
+  }
+  std::vector<txn::ScanPage> pages(read.offered.size());
   std::vector<Task<absl::Status>> scans;
   scans.reserve(pages.size());
-  for (size_t i = 0; i < pages.size(); ++i) {
-    scans.push_back(ScanInto(reads, std::move(read.scans[i]),
-                             read.offered.empty() ? read.program : read.offered[i], &pages[i]));
-  }
+  for (auto& [query, program] : read.offered)
+    scans.push_back(ScanInto(reads, std::move(query), std::move(program), &pages[scans.size()]));
   while (!scans.empty()) {
     bool started = false;
     std::vector<Task<absl::Status>> later;

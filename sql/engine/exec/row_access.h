@@ -54,9 +54,9 @@ struct RowRead {
   txn::ColumnMask shown = txn::kAllColumns;
   // If set, the pages hold its output instead of the rows. Where that pays, it runs at the shards.
   txn::RowProgramPtr program = nullptr;
-  // If not empty, a program for each scan. Only a snapshot runs them, so the caller must be able to
-  // tell their output from rows.
-  std::vector<txn::RowProgramPtr> offered = {};
+  // If not empty, a snapshot runs these instead of `scans`, and returns a page for each. The caller
+  // must be able to tell their output from rows.
+  std::vector<std::pair<txn::ScanQuery, txn::RowProgramPtr>> offered = {};
   // If set, the rows only hint at which others to read (SC-VECTORS). A serializable transaction may
   // then read them without locks, at this time. It chooses the time if there is none yet.
   std::optional<runtime::Timestamp>* hints_at = nullptr;

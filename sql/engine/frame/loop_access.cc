@@ -190,7 +190,10 @@ ReadTask LoopRows::MeasurePages(RowRead read) {
   CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Run(ReadAndNoteLocks(RowRead(read))));
   const runtime::OnLoop on_loop;
   CountFigure(*measured_, &StepFigures::round_trips);
-  for (size_t i = 0; i < result.pages.size(); ++i) CountPage(read.scans[i], result.pages[i]);
+  // The pages may be those of the offered scans, which cover the same keys.
+  const txn::ScanPage whole;
+  for (size_t i = 0; i < read.scans.size(); ++i)
+    CountPage(read.scans[i], read.offered.empty() ? result.pages[i] : whole);
   co_return result;
 }
 

@@ -133,10 +133,13 @@ TEST(VectorIndexTest, AnotherNodeComputesTheSameBounds) {
   const size_t leaf = GrownLeaves::kFirstNumber;
   const txn::Key prefix = entries.PrefixOf(leaf);
   const txn::ScannedRow of_other_home{prefix + "b", VectorIndex::HomeEntry{1, stored}.Moved()};
-  const std::string bytes = EntryBounds(prefix.size(), {from_home}, 1e9).ToBytes();
+  const std::string bytes = EntryBounds({prefix}, {from_home}, 1e9).ToBytes();
+  const txn::ScannedRow of_other_leaf{entries.PrefixOf(leaf + 1) + "c", of_other_home.value};
   const std::vector<txn::ScannedRow> output =
       (*ScanProgram::Read(bytes))
-          ->Run({{prefix + "a", VectorIndex::HomeEntry{0, stored}.Moved()}, of_other_home});
+          ->Run({{prefix + "a", VectorIndex::HomeEntry{0, stored}.Moved()},
+                 of_other_home,
+                 of_other_leaf});
   ASSERT_EQ(output.size(), 2);
   EXPECT_EQ(output[0], of_other_home);
   std::map<std::string, double> bounds;

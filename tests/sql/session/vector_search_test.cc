@@ -203,6 +203,20 @@ TEST(VectorSearchTest, AnOpenSearchStopsNeitherInsertsNorSteps) {
   EXPECT_EQ(table.Problems(), "");
 }
 
+TEST(VectorSearchTest, AScanOfSeveralLeavesSeesTheOwnWritesInEach) {
+  GrowingVectors table;
+  table.Ask(table.Insertion(1500));
+  ASSERT_GT(table.Settle().leaves.size(), 3);
+  for (const char* level : {"SERIALIZABLE", "REPEATABLE READ"}) {
+    table.Ask(absl::StrCat("BEGIN ISOLATION LEVEL ", level), "1");
+    table.Ask("UPDATE items SET v = v + '[0,0.02,0]' WHERE id % 6 = 0", "1");
+    table.Ask("DELETE FROM items WHERE id % 10 = 4", "1");
+    for (int search = 0; search < 5; ++search) table.Search(0, "1");
+    table.Ask("EXPLAIN ANALYZE SELECT FROM items ORDER BY v <-> '[1,1,1]' LIMIT 9; ROLLBACK", "1");
+  }
+  EXPECT_EQ(table.Problems(), "");
+}
+
 TEST(VectorSearchTest, AnOpenSearchKeepsItsResultTrue) {
   tests::WalkSeeds(1, [](uint64_t seed) -> std::string {
     GrowingVectors table(seed);

@@ -274,17 +274,28 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::Scan(ScanQuery query) {
   co_return page.Take();
 }
 
+// The shards do not know the writes, so the program runs here, on the first part that it wants.
+Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanUnderWrites(ScanQuery query,
+                                                              RowProgramPtr program) {
+  const Key end = query.range.end;
+  std::vector<KeyRange> parts;
+  if (program != nullptr && !query.backward) {
+    parts = program->PartsOf(query.range);
+    if (parts.empty()) co_return ScanPage();
+    query.range = parts.front();
+  }
+  CO_ASSIGN_OR_RETURN(ScanPage page, co_await Scan(std::move(query)));
+  if (program != nullptr) CO_RETURN_IF_ERROR(RunOnFetchedPage(*program, &page));
+  if (parts.size() > 1) page.rest = KeyRange{page.rest ? page.rest->start : parts[1].start, end};
+  co_return page;
+}
+
 Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgramPtr program) {
   if (query.range.empty()) co_return ScanPage();
   if (!writes().empty()) {
     const WriteReader own(&writes(), query.range, query.backward);
     CO_RETURN_IF_ERROR(own.status());
-    if (own.valid()) {
-      // The shards do not know these writes, so the program runs here.
-      CO_ASSIGN_OR_RETURN(ScanPage page, co_await Scan(std::move(query)));
-      if (program != nullptr) CO_RETURN_IF_ERROR(RunOnFetchedPage(*program, &page));
-      co_return page;
-    }
+    if (own.valid()) co_return co_await ScanUnderWrites(std::move(query), std::move(program));
   }
   CO_ASSIGN_OR_RETURN(Stretch stretch, co_await ReadStretch(query, std::move(program),
                                                             /*alone=*/true, core_.Deadline()));

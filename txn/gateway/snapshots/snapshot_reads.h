@@ -52,6 +52,7 @@ class SnapshotReads final : public ReadOnly {
   const WriteBuffer& writes() const;
   runtime::Task<absl::StatusOr<Values>> GetStored(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<Values>> GetUnderWrites(std::vector<Key> keys);
+  runtime::Task<absl::StatusOr<ScanPage>> ScanUnderWrites(ScanQuery query, RowProgramPtr program);
   // Fast path for a single key, which needs no sorting or grouping by shard.
   runtime::Task<absl::StatusOr<Values>> GetOne(Key key);
   runtime::Task<absl::StatusOr<Values>> GetAll(std::vector<Key> keys);

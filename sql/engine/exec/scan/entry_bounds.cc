@@ -6,6 +6,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/binary_format.h"
 #include "storage/coding.h"
+#include "storage/key_encoding.h"
 
 namespace sql {
 namespace {
@@ -40,8 +41,9 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   explicit BoundingPass(const EntryBounds* program) : program_(*program) {}
 
   void Add(absl::string_view key, absl::string_view value) override {
-    const absl::string_view prefix = key.substr(0, program_.prefix_bytes_);
+    const absl::string_view prefix = key.substr(0, program_.leaves_.front().size());
     if (prefix != prefix_) BeginLeaf(prefix);
+    if (!is_wanted_) return;
     const VectorIndex::HomeEntry entry = VectorIndex::AtHome(leaf_, value);
     const auto target =
         std::ranges::lower_bound(program_.targets_, entry.leaf, {}, &LeafTarget::home);
@@ -70,8 +72,9 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   void BeginLeaf(absl::string_view prefix) {
     EndLeaf();
     prefix_ = txn::Key(prefix);
-    BinaryReader number(absl::ClippedSubstr(prefix, program_.prefix_bytes_ - sizeof(uint64_t)));
-    leaf_ = number.Read<uint64_t>().value_or(VectorIndex::kNoDistanceLeaf);
+    is_wanted_ = std::ranges::binary_search(program_.leaves_, prefix_);
+    if (is_wanted_)
+      leaf_ = *BinaryReader(prefix.substr(prefix.size() - sizeof(uint64_t))).Read<uint64_t>();
   }
 
   void EndLeaf() {
@@ -83,8 +86,9 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   }
 
   const EntryBounds& program_;
-  // These four describe the current leaf.
+  // These five describe the current leaf.
   txn::Key prefix_;
+  bool is_wanted_ = false;
   size_t leaf_ = 0;
   uint64_t entries_ = 0;
   std::string bounds_;
@@ -95,6 +99,20 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
 
 std::unique_ptr<txn::RowProgram::Pass> EntryBounds::Begin() const {
   return std::make_unique<BoundingPass>(this);
+}
+
+std::vector<txn::KeyRange> EntryBounds::PartsOf(const txn::KeyRange& range) const {
+  std::vector<txn::KeyRange> parts;
+  for (const txn::Key& leaf : leaves_) {
+    txn::KeyRange part = txn::Intersection(storage::PrefixRange(leaf), range);
+    if (part.empty()) continue;
+    if (!parts.empty() && parts.back().end == part.start) {
+      parts.back().end = std::move(part.end);
+    } else {
+      parts.push_back(std::move(part));
+    }
+  }
+  return parts;
 }
 
 absl::StatusOr<uint64_t> EntryBounds::Unpack(
@@ -112,7 +130,8 @@ absl::StatusOr<uint64_t> EntryBounds::Unpack(
 
 std::string EntryBounds::ToBytes() const {
   std::string out(1, kMark);
-  storage::AppendVarint(prefix_bytes_, &out);
+  storage::AppendVarint(leaves_.size(), &out);
+  for (const txn::Key& leaf : leaves_) storage::AppendBytes(leaf, &out);
   storage::AppendFixed64(std::bit_cast<uint64_t>(farthest_), &out);
   storage::AppendVarint(targets_.size(), &out);
   for (const LeafTarget& target : targets_) {
@@ -128,15 +147,22 @@ std::string EntryBounds::ToBytes() const {
 
 absl::StatusOr<txn::RowProgramPtr> EntryBounds::Read(absl::string_view bytes) {
   storage::Decoder in(bytes.substr(1));
-  const size_t prefix_bytes = in.TakeVarint();
+  std::vector<txn::Key> leaves;
+  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+    const absl::string_view leaf = in.TakeBytes();
+    if (leaf.size() < sizeof(uint64_t) ||
+        (!leaves.empty() && (leaf.size() != leaves.back().size() || leaf <= leaves.back())))
+      return MalformedBounds();
+    leaves.emplace_back(leaf);
+  }
   const auto farthest = std::bit_cast<double>(in.TakeFixed64());
   std::vector<LeafTarget> targets;
   for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
     ASSIGN_OR_RETURN(targets.emplace_back(), TakeLeafTarget(&in));
   }
   RETURN_IF_ERROR(in.Finish("a program of a vector search"));
-  if (prefix_bytes < sizeof(uint64_t)) return MalformedBounds();
-  return std::make_shared<const EntryBounds>(prefix_bytes, std::move(targets), farthest);
+  if (leaves.empty()) return MalformedBounds();
+  return std::make_shared<const EntryBounds>(std::move(leaves), std::move(targets), farthest);
 }
 
 }  // namespace sql

@@ -15,6 +15,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/numbers.h"
+#include "absl/types/span.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/exec/scan/entry_bounds.h"
@@ -95,11 +96,12 @@ class NearestScanCursor final : public Cursor {
   static constexpr size_t kFetchRowsMax = 256;
   // A search that needs many rows must look further. These entries cost about as much as one row.
   static constexpr size_t kEntriesPerFetch = 32;
+  static constexpr size_t kLeavesPerScan = 16;
   static constexpr double kNoCutoff = std::numeric_limits<double>::infinity();
 
-  // Leaves with consecutive numbers, which one scan reads.
+  // A leaf, or what is left of it.
   struct Unread {
-    std::vector<size_t> leaves;
+    size_t leaf = 0;
     txn::KeyRange range;
   };
   struct Candidate {
@@ -114,7 +116,8 @@ class NearestScanCursor final : public Cursor {
     GrownLeavesPtr grown;
     RecallMeasure measure;
     std::map<size_t, uint64_t> leaves;  // Those that were chosen so far, with their entries.
-    std::vector<Unread> unread;
+    std::vector<Unread> unread;         // They ascend.
+    bool has_rests = false;             // Whether an earlier scan has left them.
     bool has_read_nulls = false;
     std::vector<Candidate> candidates;  // In no order.
     uint64_t entries = 0;
@@ -201,52 +204,79 @@ class NearestScanCursor final : public Cursor {
     if (chosen.empty() && starves && !std::exchange(walk_.has_read_nulls, true))
       chosen.push_back(VectorIndex::kNoDistanceLeaf);
     std::ranges::sort(chosen);
-    for (const size_t leaf : chosen) AddLeaf(leaf);
+    for (const size_t leaf : chosen)
+      walk_.unread.push_back({leaf, storage::PrefixRange(index_.PrefixOf(leaf))});
     return !chosen.empty();
   }
 
-  void AddLeaf(size_t leaf) {
-    txn::KeyRange range = storage::PrefixRange(index_.PrefixOf(leaf));
-    if (walk_.unread.empty() || walk_.unread.back().leaves.back() + 1 != leaf) {
-      walk_.unread.push_back({{leaf}, std::move(range)});
-      return;
-    }
-    walk_.unread.back().leaves.push_back(leaf);
-    walk_.unread.back().range.end = std::move(range.end);
+  static txn::ScanQuery QueryFor(absl::Span<const Unread> leaves, size_t leaves_at_once) {
+    constexpr size_t kLeafBytes = 256 << 10;
+    constexpr size_t kBytesAtOnceMin = 4 << 20;
+    constexpr size_t kLeafRows = 1024;
+    return {.range = {leaves.front().range.start, leaves.back().range.end},
+            .rows_max = kLeafRows * std::max<size_t>(leaves.size(), 4),
+            .bytes_max = leaves.size() * std::max(kLeafBytes, kBytesAtOnceMin / leaves_at_once)};
   }
 
-  txn::RowProgramPtr BoundsIn(const std::vector<size_t>& leaves) {
-    // In an index without a tree, all entries of the grown leaves have the home 0.
+  txn::RowProgramPtr BoundsIn(absl::Span<const Unread> leaves) {
+    std::vector<txn::Key> prefixes;
     std::vector<LeafTarget> targets;
-    if (leaves.front() >= GrownLeaves::kFirstNumber) targets.push_back(target_->From(0));
-    for (const size_t leaf : leaves) {
-      if (leaf < GrownLeaves::kFirstNumber) targets.push_back(target_->From(leaf));
+    // In an index without a tree, all entries of the grown leaves have the home 0.
+    if (leaves.front().leaf != 0 && leaves.back().leaf >= GrownLeaves::kFirstNumber)
+      targets.push_back(target_->From(0));
+    for (const Unread& one : leaves) {
+      prefixes.push_back(index_.PrefixOf(one.leaf));
+      if (one.leaf < GrownLeaves::kFirstNumber) targets.push_back(target_->From(one.leaf));
     }
-    return std::make_shared<const EntryBounds>(index_.PrefixOf(0).size(), std::move(targets),
-                                               cutoff());
+    return std::make_shared<const EntryBounds>(std::move(prefixes), std::move(targets), cutoff());
+  }
+
+  // Returns what the leaves have within the ranges, which ascend.
+  static std::vector<Unread> Within(const std::vector<Unread>& leaves,
+                                    absl::Span<const txn::KeyRange> ranges) {
+    std::vector<Unread> within;
+    auto first = leaves.begin();
+    for (const txn::KeyRange& range : ranges) {
+      while (first != leaves.end() && first->range.end <= range.start) ++first;
+      for (auto one = first; one != leaves.end() && one->range.start < range.end; ++one)
+        within.push_back({one->leaf, txn::Intersection(one->range, range)});
+    }
+    return within;
+  }
+
+  // Offers a snapshot scans of several leaves each, because a call costs more than a leaf.
+  void OfferBounds(const std::vector<Unread>& asked, size_t together, RowRead* read) {
+    const txn::KeyRange all{asked.front().range.start, asked.back().range.end};
+    for (const txn::KeyRange& shard : context_.rows->locator().CutAtShards({all})) {
+      const std::vector<Unread> within = Within(asked, {&shard, 1});
+      for (absl::Span<const Unread> left = within; !left.empty();) {
+        const absl::Span<const Unread> some = left.subspan(0, together);
+        read->offered.emplace_back(QueryFor(some, asked.size()), BoundsIn(some));
+        left.remove_prefix(some.size());
+      }
+    }
   }
 
   Task<absl::Status> ReadEntries() {
-    constexpr size_t kLeafBytes = 256 << 10;
-    constexpr size_t kBytesAtOnceMin = 4 << 20;
-    constexpr size_t kPageRowsMax = 4096;
-    std::vector<Unread> asked = std::exchange(walk_.unread, {});
+    const std::vector<Unread> asked = std::exchange(walk_.unread, {});
     // Writers of different rows of one leaf need not exclude each other.
     RowRead read =
         ReadOfIndex(RowRead::Kind::kScans, IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock);
-    for (auto& [leaves, range] : asked) {
-      read.scans.push_back(
-          {.range = std::move(range),
-           .rows_max = kPageRowsMax,
-           .bytes_max = std::max(kLeafBytes * leaves.size(), kBytesAtOnceMin / asked.size())});
-      if (context_.bounds_entries) read.offered.push_back(BoundsIn(leaves));
+    for (size_t first = 0, end = 1; first < asked.size(); ++end) {
+      if (end < asked.size() && asked[end - 1].range.end == asked[end].range.start) continue;
+      read.scans.push_back(QueryFor({&asked[first], end - first}, asked.size()));
+      first = end;
     }
+    // What a scan has left is read leaf by leaf, so that no leaf waits for the pages of another.
+    if (context_.bounds_entries) OfferBounds(asked, walk_.has_rests ? 1 : kLeavesPerScan, &read);
     CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await context_.rows->Read(std::move(read)));
-    for (size_t i = 0; i < result.pages.size(); ++i) {
-      txn::ScanPage& page = result.pages[i];
+    std::vector<txn::KeyRange> rests;
+    for (txn::ScanPage& page : result.pages) {
       CO_RETURN_IF_ERROR(AddCandidates(page.rows));
-      if (page.rest) walk_.unread.push_back({std::move(asked[i].leaves), *std::move(page.rest)});
+      if (page.rest) rests.push_back(*std::move(page.rest));
     }
+    walk_.unread = Within(asked, rests);
+    walk_.has_rests = !walk_.unread.empty();
     co_return runtime::CheckInterrupt();
   }
 
