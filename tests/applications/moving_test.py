@@ -721,6 +721,11 @@ class WithoutSuperuser(Case):
                           'ALTER ROLE "mover" REPLICATION'], remedies)
         self.source.psql(";".join(remedies))
         self.assertRegex(self.migrate("--check"), "no passwords(.|\n)*copies each changed table")
+        if int(self.value(self.source, "SHOW server_version_num")) >= 160000:
+            # The right to subscribe is not enough, because Isochron asks for no password.
+            self.assertIn("lacks pg_create_subscription", self.migrate("--check"))
+            self.source.psql("GRANT pg_create_subscription TO mover")
+            self.assertIn("needs a password for Isochron", self.migrate("--check"))
         dump = [f"{databases.POSTGRESQL}/pg_dump", "--schema-only", "-tparent", "-tchild"]
         before = self.source.run(*dump)
 
