@@ -67,6 +67,8 @@ absl::StatusOr<absl::string_view> RowBlock::ReadFields(absl::Span<const ColumnOu
     } else if (form.has_string() && !column.strings->At(body_, position, &string)) {
       return MalformedBlock();
     }
+    if (columns.size() == 1 && form.coding == FieldCoding::kRest && form.lead_bytes == 0)
+      return string;
     if (const size_t room = size + string.size() + kFieldRoom; buffer->size() < room)
       buffer->resize(room + kFieldRoom);
     char* const start = buffer->data();

@@ -65,7 +65,7 @@ class RowBlock {
   runtime::Timestamp oldest() const;
   runtime::Timestamp newest() const;
 
-  // These rebuild bytes at the start of `*buffer`, which they may enlarge.
+  // These return bytes of the block, or rebuild them in `*buffer`, which they may enlarge.
   absl::StatusOr<absl::string_view> ReadKey(size_t row, std::string* buffer) const {
     const Place place = PlaceOf(row);
     absl::string_view key;

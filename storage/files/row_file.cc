@@ -212,7 +212,11 @@ absl::StatusOr<std::optional<FileRow>> RowFile::Get(absl::string_view key,
   if (!found.equal) return std::optional<FileRow>();
   FileRow row{block->TimestampOf(found.row), {}};
   ASSIGN_OR_RETURN(const absl::string_view value, block->ReadValue(found.row, &row.value));
-  row.value.resize(value.size());
+  if (value.data() == row.value.data()) {
+    row.value.resize(value.size());
+  } else {
+    row.value = std::string(value);
+  }
   return std::optional<FileRow>(std::move(row));
 }
 

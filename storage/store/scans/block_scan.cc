@@ -32,6 +32,8 @@ constexpr runtime::Threshold kLooseAlwaysAllowed{4, 1};
 constexpr size_t kDeadKeysPerBlock = 16;
 // Passing a dead key costs about as much as passing this number of overridden rows of a file.
 constexpr size_t kOverriddenRowsPerDeadKey = 16;
+// Wide rows make small blocks, which take less time than giving way does.
+constexpr size_t kBlockRowsAtAStretch = 512;
 
 // What a scan sees among the keys of one block.
 struct VisibleInBlock {
@@ -198,7 +200,11 @@ class BlockScan {
                      database.Judge(FindVisible(file, number, keys, *std::move(loose))));
     RETURN_IF_ERROR(database.Judge(Visit(visible, keys)));
     if (rows_ == rows_before) Pass(keys, kDeadKeysPerBlock + passed);
-    runtime::GiveWay();
+    rows_at_a_stretch_ += rows;
+    if (rows_at_a_stretch_ >= kBlockRowsAtAStretch) {
+      rows_at_a_stretch_ = 0;
+      runtime::GiveWay();
+    }
     return true;
   }
 
@@ -324,6 +330,7 @@ class BlockScan {
   size_t rows_ = 0;
   size_t bytes_ = 0;
   size_t dead_keys_ = 0;
+  size_t rows_at_a_stretch_ = 0;  // Those of the blocks since the scan last gave way.
   bool stopped_ = false;
 };
 
