@@ -38,8 +38,7 @@ uint32_t DigestOfSums() {
     const std::vector<float> b = DrawPoint(dimensions, &random);
     const auto [scale, codes] = Quantized::Of(b);
     for (const float sum : {SquaredDistance(a, b), InnerProduct(a, b), TaxicabDistance(a, b),
-                            SquaredDistance(a, scale, codes), InnerProduct(a, scale, codes),
-                            TaxicabDistance(a, scale, codes)})
+                            SquaredDistance(a, scale, codes), TaxicabDistance(a, scale, codes)})
       digest = 31 * digest + std::bit_cast<uint32_t>(sum);
   }
   return digest;
@@ -47,10 +46,21 @@ uint32_t DigestOfSums() {
 
 // Stored entries depend on these bits.
 TEST(VectorIndexTest, SumsAreTheSameOnEveryProcessor) {
-  constexpr uint32_t kDigest = 877'799'473;
+  constexpr uint32_t kDigest = 15'589'384;
   EXPECT_EQ(DigestOfSums(), kDigest);
   const simd::BasicInstructionsOnly basic;
   EXPECT_EQ(DigestOfSums(), kDigest);
+}
+
+TEST(VectorIndexTest, SumsOfShortPointsAreExactAtTheirExtremes) {
+  for (const size_t size : {1, 16, 47, 4080, 9001}) {
+    const ShortPoint point = ShortPoint::Of(std::vector<float>(size, -32'000));
+    const ShortPoint::Sums sums = point.SumsWith(2, std::string(size, '\x80'));
+    const auto count = static_cast<double>(size);
+    EXPECT_EQ(point.squares, count * 32'000 * 32'000);
+    EXPECT_EQ(sums.product, count * 32'000 * 256);
+    EXPECT_EQ(sums.squares, count * 256 * 256);
+  }
 }
 
 TEST(VectorIndexTest, HalvesRoundToTheNearestEvenOne) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/binary_format.h"
@@ -21,9 +22,12 @@ absl::StatusOr<LeafTarget> TakeLeafTarget(storage::Decoder* in) {
   const absl::string_view floats = in->TakeBytes();
   ASSIGN_OR_RETURN(const GrownLeaves::Centroid point,
                    GrownLeaves::DecodeCentroid(floats, floats.size() / sizeof(float)));
+  if (!std::ranges::all_of(*point, [](float value) { return std::isfinite(value); }))
+    return MalformedBounds();
   LeafTarget target{.metric = static_cast<VectorMetric>(metric),
                     .home = home,
                     .point = *point,
+                    .rounded = vectors::ShortPoint::Of(*point),
                     .bits = std::string(in->TakeBytes()),
                     .norm = std::bit_cast<double>(in->TakeFixed64()),
                     .centroid_product = std::bit_cast<double>(in->TakeFixed64())};

@@ -6,7 +6,9 @@
 #ifndef SQL_ENGINE_EXPRESSION_VECTORS_DISTANCES_H_
 #define SQL_ENGINE_EXPRESSION_VECTORS_DISTANCES_H_
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "sql/engine/types/numbers/quantized.h"
@@ -19,8 +21,24 @@ float TaxicabDistance(FloatSpan a, FloatSpan b);
 
 // The same for a second operand that is Quantized.
 float SquaredDistance(FloatSpan a, float scale, absl::string_view codes);
-float InnerProduct(FloatSpan a, float scale, absl::string_view codes);
 float TaxicabDistance(FloatSpan a, float scale, absl::string_view codes);
+
+// A point as multiples of `scale`. Sums of integers are exact, and faster than those of floats.
+struct ShortPoint {
+  struct Sums {
+    double product = 0;  // That of the two operands.
+    double squares = 0;  // Those of the second.
+  };
+
+  static ShortPoint Of(FloatSpan point);
+  // The second operand is Quantized. The call starts to fetch the memory after it into the cache.
+  Sums SumsWith(double other_scale, absl::string_view other_codes) const;
+
+  double scale = 0;
+  double squares = 0;
+  double error = 0;  // Its Euclidean distance from the point is below this.
+  std::vector<int16_t> codes;
+};
 
 // It has double precision, and so does not overflow.
 double Norm(FloatSpan a);

@@ -233,11 +233,13 @@ const LeafTarget& VectorTarget::From(size_t home) {
     entered_.point = index_->OffsetIn(home, point_);
   } else {
     entered_.point = point_;
-    if (index_->tree_ == nullptr) return entered_;
-    const FloatSpan centroid = index_->tree_->leaves[home].centroid;
-    entered_.centroid_product = vectors::InnerProduct(point_, centroid) +
-                                kSumErrorMax * entered_.norm * vectors::Norm(centroid);
+    if (index_->tree_ != nullptr) {
+      const FloatSpan centroid = index_->tree_->leaves[home].centroid;
+      entered_.centroid_product = vectors::InnerProduct(point_, centroid) +
+                                  kSumErrorMax * entered_.norm * vectors::Norm(centroid);
+    }
   }
+  entered_.rounded = vectors::ShortPoint::Of(entered_.point);
   return entered_;
 }
 
@@ -252,13 +254,16 @@ double LeafTarget::LeastDistance(absl::string_view stored) const {
   const auto scale = std::bit_cast<float>(storage::ReadFixed32(&stored[0]));
   const auto error = std::bit_cast<float>(storage::ReadFixed32(&stored[sizeof(float)]));
   const absl::string_view codes = stored.substr(kVectorEntryHeadBytes);
+  if (metric == kL1)
+    return std::max(0.0,
+                    vectors::TaxicabDistance(point, scale, codes) * (1 - kSumErrorMax) - error);
+  const auto [product, squares] = rounded.SumsWith(scale, codes);
   if (metric == kInnerProduct) {
-    return -(centroid_product + vectors::InnerProduct(point, scale, codes)) -
-           (norm + kPointNormMin) * error;
+    return -(centroid_product + product) - (norm + kPointNormMin) * error -
+           rounded.error * std::sqrt(squares);
   }
-  const double rounded = metric == kL1 ? vectors::TaxicabDistance(point, scale, codes)
-                                       : std::sqrt(vectors::SquaredDistance(point, scale, codes));
-  const double least = std::max(0.0, rounded * (1 - kSumErrorMax) - error);
+  const double apart = std::sqrt(std::max(0.0, rounded.squares - 2 * product + squares));
+  const double least = std::max(0.0, apart * (1 - kSumErrorMax) - error - rounded.error);
   // For vectors of length 1, the cosine distance is half the square of the Euclidean one.
   return metric == kCosine ? least * least / 2 - kSumErrorMax : least;
 }

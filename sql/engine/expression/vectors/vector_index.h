@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "sql/engine/catalog/objects/centroid_tree.h"
 #include "sql/engine/catalog/objects/table.h"
+#include "sql/engine/expression/vectors/distances.h"
 #include "sql/engine/expression/vectors/grown_leaves.h"
 #include "sql/engine/rows/index_classes.h"
 #include "storage/key_range.h"
@@ -118,8 +119,9 @@ struct LeafTarget {
 
   VectorMetric metric = VectorMetric::kL2;
   size_t home = SIZE_MAX;
-  std::vector<float> point = {};  // The offset from the centroid, except for the inner product.
-  std::string bits = {};          // For a bit string.
+  std::vector<float> point = {};     // The offset from the centroid, except for the inner product.
+  vectors::ShortPoint rounded = {};  // It is made from `point`.
+  std::string bits = {};             // For a bit string.
   // These two are for the inner product.
   double norm = 0;
   double centroid_product = 0;
