@@ -116,8 +116,11 @@ class Binding {
   size_t volatile_calls() const { return volatile_calls_; }
 
   // Records that a FROM clause reads a stored table.
-  void ScansTable() { scans_tables_ = true; }
-  bool scans_tables() const { return scans_tables_; }
+  void ScansTable(const Table& table) {
+    (table.kind == Table::Kind::kSystemView ? scans_catalog_ : scans_others_) = true;
+  }
+  bool scans_tables() const { return scans_catalog_ || scans_others_; }
+  bool scans_only_catalog() const { return scans_catalog_ && !scans_others_; }
   // Records that a query has ROLLUP, CUBE or GROUPING SETS.
   void UsesGroupingSets() { has_grouping_sets_ = true; }
   bool has_grouping_sets() const { return has_grouping_sets_; }
@@ -245,7 +248,8 @@ class Binding {
   std::map<std::string, size_t> ranges_;  // Each name, with the last number that it was given.
   size_t queries_ = 0;
   size_t volatile_calls_ = 0;
-  bool scans_tables_ = false;
+  bool scans_catalog_ = false;
+  bool scans_others_ = false;
   bool locks_rows_ = false;
   bool needs_read_point_ = false;
   bool has_grouping_sets_ = false;

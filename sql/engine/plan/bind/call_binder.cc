@@ -236,7 +236,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CallWith(const syntax::FunctionC
   const Call* const call = As<Call>(bound);
   if (call != nullptr && call->function->volatility == Volatility::kVolatile)
     binding_.CountVolatileCall();
-  return WithFactOfVersion(std::move(bound), scope_);
+  return WithFactOfVersion(std::move(bound), binding_, scope_);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentValue& node,

@@ -193,7 +193,7 @@ absl::StatusOr<From> FromBinder::BindRelation(const syntax::TableName& node, int
     ASSIGN_OR_RETURN(from, NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases,
                                      {}, position));
   } else {
-    binding_.ScansTable();
+    binding_.ScansTable(*table);
     const Attribute first = binding_.AddTableAsRange(*table, node.alias);
     RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
     from.scope.RemoveFromStar(ColumnsTooNew(binding_, *table));

@@ -46,8 +46,8 @@ absl::Status AgeOfCatalogRow(const Function&, Arguments, const Evaluation&, Datu
   return absl::OkStatus();
 }
 
-bool ReadsOnlyCatalog(const Scope& scope) {
-  bool any = false;
+bool ReadsOnlyCatalog(const Binding& binding, const Scope& scope) {
+  bool any = binding.scans_only_catalog();  // The scope may have only subqueries.
   for (const Scope::TableEntry& range : scope.tables()) {
     if (range.relation == nullptr) continue;
     if (range.relation->kind != Table::Kind::kSystemView) return false;
@@ -103,14 +103,14 @@ ExpressionPtr XminOfRow(Binding* binding, const Scope::TableEntry& range) {
   return MakeExpression(xmin.result, Call{&xmin, std::move(arguments)});
 }
 
-ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Scope& scope) {
+ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Binding& binding, const Scope& scope) {
   const Call* const outer = As<Call>(call);
   if (outer == nullptr || outer->arguments.size() != 1) return call;
   const Call* const inner = As<Call>(outer->arguments[0]);
   if (inner == nullptr || VersionFactOf(*inner->function) != VersionFact::kId) {
     const Function& age = CatalogVersionFunctions().back();
     if (outer->function->name != age.name || outer->function->arguments != age.arguments ||
-        !ReadsOnlyCatalog(scope))
+        !ReadsOnlyCatalog(binding, scope))
       return call;
     return MakeExpression(age.result, Call{&age, outer->arguments});
   }

@@ -29,7 +29,7 @@ inline constexpr size_t kKey = 2;
 // stored yet.
 ExpressionPtr XminOfRow(Binding* binding, const Scope::TableEntry& range);
 // Turns age(xmin) and pg_xact_commit_timestamp(xmin) into lookups. Other calls stay as they are.
-ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Scope& scope);
+ExpressionPtr WithFactOfVersion(ExpressionPtr call, const Binding& binding, const Scope& scope);
 // Call this for a value that will be sorted. Fails with 0A000 if it is xmin, or a cast of it.
 absl::Status CheckNotOrderOfXmin(const Expression& value);
 
