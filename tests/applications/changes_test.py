@@ -317,10 +317,10 @@ class Subscription(unittest.TestCase):
             catch_up(source, target)
             self.assertEqual(target.psql("TABLE t ORDER BY 1"), source.psql("TABLE t ORDER BY 1"))
 
-    def test_swaps_of_deferrable_keys_reach_a_subscriber_with_plain_keys(self):
+    def test_swaps_of_deferrable_keys_reach_a_subscriber_with_a_plain_primary_key(self):
         [source] = self.enterContext(isochron(ISOCHRON, 1, "--replicas", "1"))
         target = self.enterContext(postgresql())
-        table = "CREATE TABLE t (id int PRIMARY KEY {0}, code int UNIQUE {0}, name text)"
+        table = "CREATE TABLE t (id int PRIMARY KEY {0}, code int UNIQUE DEFERRABLE, name text)"
         source.psql(table.format("DEFERRABLE") + """;
             ALTER TABLE t REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE t;
             INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'b'), (3, NULL, 'c'), (4, NULL, 'd')""")
@@ -331,6 +331,19 @@ class Subscription(unittest.TestCase):
             ask(source, "UPDATE t SET " + change)
             catch_up(source, target)
             self.assertEqual(target.psql("TABLE t ORDER BY 1"), source.psql("TABLE t ORDER BY 1"))
+
+    def test_a_shift_under_a_deferrable_constraint_keeps_the_own_columns_of_a_subscriber(self):
+        [source] = self.enterContext(isochron(ISOCHRON, 1, "--replicas", "1"))
+        target = self.enterContext(postgresql())
+        table = "CREATE TABLE t (id int PRIMARY KEY, place int UNIQUE DEFERRABLE);"
+        source.psql(table + "CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (1, 1), (2, 2)")
+        target.psql(table + "ALTER TABLE t ADD note text")
+        subscribe(target, [source], "")
+        await_copy(target)
+        target.psql("UPDATE t SET note = 'mine'")
+        ask(source, "UPDATE t SET place = place + 1")
+        catch_up(source, target)
+        self.assertEqual(["1|2|mine", "2|3|mine"], target.lines("TABLE t ORDER BY 1"))
 
     # Each entry has a row that passes, and a change of its table that refuses the row afterwards.
     CHANGES = [

@@ -113,7 +113,9 @@ absl::Status PublishedTables::Add(const Table& table,
                      BindTableExpression(catalog_, *as.filter, as.table, kBooleanType));
   }
   for (const Index& index : table.indexes) {
-    if ((!index.is_key() && !index.excludes()) || &index == &table.primary()) continue;
+    // A subscriber does not check another deferrable key, and a split would clear its own columns.
+    const bool is_checked = index.unique || index.excludes() || index.deferrable_primary_key;
+    if (!is_checked || &index == &table.primary()) continue;
     ASSIGN_OR_RETURN(IndexRows rows, IndexRows::Make(catalog_, table, index, session));
     if (rows.waits() || index.excludes()) {
       published.exclusive.push_back({{catalog_, table, index}, std::move(rows), &index});
