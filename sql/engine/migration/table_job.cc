@@ -145,6 +145,12 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
     if (const auto given = work.new_values.find(column.id); given != work.new_values.end()) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
                        BindTableExpression(catalog, given->second, &source_, column.type));
+      // Updates and isochron.check() rely on a column being equal to its immutable expression.
+      if (column.generated() && old_positions_[i]) {
+        ASSIGN_OR_RETURN(ExpressionPtr anew,
+                         BindTableExpression(catalog, column.generation, &source_, column.type));
+        if (VolatilityOf(*anew) == Volatility::kImmutable) value = std::move(anew);
+      }
       new_values_.push_back({i, std::move(value)});
     } else if (column.generated() && !column.is_index_expression() && !work.keeps_values) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
