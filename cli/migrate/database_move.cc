@@ -284,8 +284,9 @@ absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
   if (missing.empty()) return absl::OkStatus();
   const std::string names = absl::StrJoin(missing, ", ");
   if (!options_.skip_refused) {
-    return absl::FailedPreconditionError(absl::StrCat(to->client().address(), " lacks ", names,
-                                                      "; create them, or add --skip-refused"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(to->client().address(), " lacks ", names,
+                     "; create them, or add --skip-refused to leave them behind"));
   }
   TellOfMove("These tables and sequences do not move: " + names + ".");
   return absl::OkStatus();
@@ -342,6 +343,7 @@ absl::Status DatabaseMove::CopyUnpublishedTables() {
 }
 
 absl::Status DatabaseMove::CheckFollower() {
+  if (HasWayBack()) RETURN_IF_ERROR(ChooseTables(&*target_, &source_));
   if (stage_ != kStageWaiting)
     RETURN_IF_ERROR(Follower(stage_ == kStageWayBack ? &source_ : &*target_).AwaitPresent());
   TellOfMove(stage_ == kStageWaiting ? "PostgreSQL waits, and --go-back copies the changed tables."
@@ -391,6 +393,7 @@ absl::Status DatabaseMove::CutOver() {
   // A later failure of the way back would leave both sides read-only.
   if (options_.way_back)
     RETURN_IF_ERROR(WhyPostgresqlMustWait(source_, *target_, name_, /*connects=*/true).status());
+  RETURN_IF_ERROR(NameRolesWithoutPassword(&source_, &*target_));
   RETURN_IF_ERROR(HandOver(&source_, &*target_, kStageCuttingOver));
   return OpenIsochron();
 }

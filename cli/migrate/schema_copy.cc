@@ -21,6 +21,8 @@ namespace cli {
 
 namespace {
 
+constexpr char kReadsPasswords[] = "SELECT has_table_privilege('pg_authid', 'SELECT')";
+
 std::vector<std::string> StatementsOfDump(const std::string& dump,
                                           std::vector<std::string>* remarks) {
   std::vector<std::string> statements = SplitStatements(dump);
@@ -93,14 +95,23 @@ absl::StatusOr<DumpedSchema> DumpSchema(Side* source) {
   return schema;
 }
 
+absl::Status NameRolesWithoutPassword(Side* source, Side* target) {
+  ASSIGN_OR_RETURN(const std::string reads_passwords, source->Value(kReadsPasswords));
+  if (reads_passwords == "t") return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string roles, target->Value(R"(
+      SELECT string_agg(rolname, ', ' ORDER BY rolname) FROM pg_authid
+      WHERE rolcanlogin AND rolpassword IS NULL AND NOT rolsuper)"));
+  if (!roles.empty()) TellOfMove("These roles have no password in Isochron: " + roles + ".");
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
                                                    std::vector<std::string>* remarks) {
-  ASSIGN_OR_RETURN(const std::string reads_passwords,
-                   source->Value("SELECT has_table_privilege('pg_authid', 'SELECT')"));
+  ASSIGN_OR_RETURN(const std::string reads_passwords, source->Value(kReadsPasswords));
   if (reads_passwords != "t") {
     remarks->emplace_back(
-        "The roles get no passwords: only a superuser of the source can read them. Set them in "
-        "Isochron with ALTER ROLE before the cut-over.");
+        "The roles get no passwords: only a superuser of the source can read them. After the "
+        "copy, set them with ALTER ROLE in the database \"isochron\".");
   }
   ASSIGN_OR_RETURN(
       const std::string dump,

@@ -25,6 +25,8 @@ absl::StatusOr<DumpedSchema> DumpSchema(Side* source);
 // `remarks` gets a sentence for each thing that is left out.
 absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
                                                    std::vector<std::string>* remarks);
+// Prints the roles that can log in and have no password, unless the passwords have moved too.
+absl::Status NameRolesWithoutPassword(Side* source, Side* target);
 
 // Runs the statements in a block, which it leaves open. A statement that fails has no effect.
 // Returns a description of each of those. Only a lost connection or a conflict is an error.

@@ -36,6 +36,16 @@ int ReleaseOfServer(const SqlClient& client) {
   return major;
 }
 
+// Adds the nodes of Isochron that do not answer, and whose sessions are therefore in no list.
+absl::Status AddSilentNodes(Side* side, std::set<std::string>* nodes) {
+  ASSIGN_OR_RETURN(const std::string view, side->Value("SELECT to_regclass('isochron.truetime')"));
+  if (view.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const TextRows silent, side->Rows(R"(
+      SELECT node FROM isochron.nodes EXCEPT SELECT node FROM isochron.truetime)"));
+  for (const std::vector<std::string>& row : silent) nodes->insert(row[0]);
+  return absl::OkStatus();
+}
+
 // Returns a query for the sessions that other programs have opened until now. Each row has the
 // statement that ends one, its role, and whether this role may end it. The session of the way back
 // is left out, because PostgreSQL would reconnect only after five seconds.
@@ -202,7 +212,9 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
   constexpr int kRoundsMax = 100;
   std::set<std::string> old;
   std::set<std::string> spared;
+  std::set<std::string> silent;
   for (int round = 0; round < kRoundsMax; ++round) {
+    if (round == 1) RETURN_IF_ERROR(AddSilentNodes(this, &silent));
     ASSIGN_OR_RETURN(const TextRows sessions, Rows(list_sessions));
     std::string ends;
     for (const std::vector<std::string>& session : sessions) {
@@ -212,6 +224,8 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
       if (old.contains(session[0])) ends += session[0];
     }
     if (ends.empty() && round > 0) {
+      for (const std::string& node : silent)
+        TellOfMove("Node " + node + " does not answer. Let its clients connect again.");
       if (spared.empty()) return absl::OkStatus();
       TellOfMove(absl::StrCat("This role may not end the sessions of ", absl::StrJoin(spared, ", "),
                               ". Let them connect again."));

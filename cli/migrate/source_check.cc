@@ -47,7 +47,8 @@ constexpr char kExpressionsOfTables[] = R"(
       FROM pg_attribute JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
       WHERE attgenerated <> ''
       UNION ALL SELECT DISTINCT attrelid, format('%I::text::%s', attname, atttypid::regtype)
-      FROM pg_attribute JOIN pg_constraint ON contypid = atttypid) uses (owner, expression)
+      FROM pg_attribute JOIN pg_constraint ON contypid = atttypid
+      WHERE NOT attisdropped) uses (owner, expression)
     JOIN pg_class c ON c.oid = owner
     WHERE owner >= 16384 AND relkind = 'r' AND relpersistence <> 't' AND expression ~ '\.')";
 

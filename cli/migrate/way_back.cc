@@ -33,14 +33,19 @@ constexpr char kTriggersOfWritten[] = R"(
   AND ARRAY[conrelid, confrelid] && ARRAY(
     SELECT relid::oid FROM written, pg_partition_ancestors(id) UNION SELECT id::oid FROM written))";
 
+std::string SubscriptionTo(const std::string& connection, const Side& postgresql,
+                           const std::string& name, const char* options) {
+  return absl::StrCat(
+      "CREATE SUBSCRIPTION ", name, " CONNECTION ", QuotedText(connection), " PUBLICATION ", name,
+      " WITH (copy_data = false", options,
+      postgresql.release() >= kReleaseThatAppliesAsOwner ? ", run_as_owner = true" : "", ");");
+}
+
 }  // namespace
 
-std::string WayBackStatement(const Side& postgresql, const Side& isochron, const std::string& name,
-                             const char* options) {
-  return absl::StrCat(
-      "CREATE SUBSCRIPTION ", name, " CONNECTION ", QuotedText(isochron.ConnectionString()),
-      " PUBLICATION ", name, " WITH (copy_data = false", options,
-      postgresql.release() >= kReleaseThatAppliesAsOwner ? ", run_as_owner = true" : "", ");");
+std::string WayBackStatement(const Side& postgresql, const Side& isochron,
+                             const std::string& name) {
+  return SubscriptionTo(isochron.ConnectionString(), postgresql, name, "");
 }
 
 absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const Side& isochron,
@@ -49,16 +54,21 @@ absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const 
   ASSIGN_OR_RETURN(const std::string encoding, session.Value("SHOW server_encoding"));
   if (encoding != "UTF8" && encoding != "SQL_ASCII")
     return "it would ask for texts in " + encoding + ", and Isochron sends only UTF8";
-  const absl::Status tried = session.Run(
-      absl::StrCat("BEGIN;",
-                   WayBackStatement(postgresql, isochron, name,
-                                    connects ? ", create_slot = false" : ", connect = false"),
-                   "ROLLBACK"));
-  bool lacks_password = sql::HasState(tried, kPasswordIsRequired);
+  const auto attempt = [&](const std::string& connection, const char* options) {
+    return session.Run("BEGIN;" + SubscriptionTo(connection, postgresql, name, options) +
+                       "ROLLBACK");
+  };
+  // PostgreSQL logs a statement that fails, so the first has no real password.
+  absl::Status tried = attempt("password=none", ", connect = false");
+  bool lacks_password = false;
   // Without a connection, PostgreSQL cannot notice that Isochron trusts its clients.
-  if (tried.ok() && !connects && !isochron.used_password()) {
+  if (tried.ok() && !isochron.used_password()) {
     ASSIGN_OR_RETURN(const std::string is_superuser, session.Value("SHOW is_superuser"));
     lacks_password = is_superuser != "on";
+  }
+  if (tried.ok() && connects && !lacks_password) {
+    tried = attempt(isochron.ConnectionString(), ", create_slot = false");
+    lacks_password = sql::HasState(tried, kPasswordIsRequired);
   }
   if (lacks_password) {
     return "its role is no superuser, so it needs a password for Isochron, and an access rule "

@@ -15,8 +15,7 @@
 namespace cli {
 
 // Returns the statement with which `postgresql` follows the publication `name` of `isochron`.
-std::string WayBackStatement(const Side& postgresql, const Side& isochron, const std::string& name,
-                             const char* options = "");
+std::string WayBackStatement(const Side& postgresql, const Side& isochron, const std::string& name);
 
 // Tries that statement, and takes it back. Returns why PostgreSQL can only wait, or "" if it can
 // follow. With `connects`, the publication must exist, and any other fault is an error.

@@ -561,6 +561,14 @@ class Guard(Case):
                 with self.assertRaises(psycopg2.OperationalError):
                     session.cursor().execute("SELECT 1")
 
+    def test_a_node_whose_sessions_cannot_be_ended_is_named(self):
+        self.start(3)
+        self.source.psql("CREATE TABLE t (n int PRIMARY KEY)")
+        self.migrate()
+        [node] = self.nodes[1].sql("SELECT node FROM isochron.nodes WHERE zone = 'zone2'")
+        self.nodes[1].stop()
+        self.assertIn(f"Node {node} does not answer", self.migrate("--cut-over"))
+
     def test_late_changes_of_indexes_routines_and_views_are_noticed(self):
         self.start(1)
         routine = "CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT {}'"
@@ -701,12 +709,14 @@ class Defaults(Case):
 
 class WithoutSuperuser(Case):
     def test_an_owner_moves_its_database_there_and_back(self):
-        self.start(1)
+        self.start(1, of_source=["-c", "logging_collector=on"])
+        self.variables["PGPASSWORD"] = "unlogged_password"
         self.source.psql("""
             CREATE ROLE app LOGIN; CREATE ROLE mover LOGIN; ALTER DATABASE shop OWNER TO app;
             SET ROLE app; CREATE TABLE parent (id serial PRIMARY KEY, n int UNIQUE DEFERRABLE);
             CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE);
-            CREATE TABLE log (id int); CREATE TABLE secret (n int PRIMARY KEY);
+            CREATE TABLE log (id int, gone int); ALTER TABLE log DROP gone;
+            CREATE TABLE secret (n int PRIMARY KEY);
             ALTER TABLE secret ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
             CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$
               BEGIN INSERT INTO log VALUES (NEW.id); RETURN NULL; END $$;
@@ -728,18 +738,24 @@ class WithoutSuperuser(Case):
             self.assertIn("needs a password for Isochron", self.migrate("--check"))
         dump = [f"{databases.POSTGRESQL}/pg_dump", "--schema-only", "-tparent", "-tchild"]
         before = self.source.run(*dump)
+        self.migrate()
+        self.nodes[0].sql("ALTER ROLE app PASSWORD 'secret'")
 
         url = f"postgresql://app@127.0.0.1:{self.source.port}/shop"
         with self.source.cursor() as superuser:
             application = psycopg2.connect(url)
             self.addCleanup(application.close)
-            self.assertIn("may not end the sessions of postgres",
-                          self.migrate("--cut-over --way-back"))
+            self.assertRegex(self.migrate("--cut-over --way-back"),
+                             "no password in Isochron: mover.(.|\n)*may not end the sessions of "
+                             "postgres")
             with self.assertRaises(psycopg2.errors.ReadOnlySqlTransaction):
                 superuser.execute("DELETE FROM log")
         with self.assertRaises(psycopg2.OperationalError):
             application.cursor().execute("SELECT 1")
         self.assertIn("PostgreSQL waits", self.migrate("--check"))
+        self.target.psql("CREATE TABLE newer ()")
+        self.assertIn("lacks public.newer", self.migrate("--check", 1))
+        self.target.psql("DROP TABLE newer")
         self.target.psql("INSERT INTO parent (n) VALUES (3); REFRESH MATERIALIZED VIEW total")
         said = self.migrate("--go-back")
         self.assertRegex(said, "changed tables: 2.(.|\n)*checksums are equal")
@@ -747,6 +763,8 @@ class WithoutSuperuser(Case):
         self.assertEqual("4\n4|1|3", self.value(self.source, """
             INSERT INTO parent (n) VALUES (4) RETURNING id;
             SELECT (SELECT count(*) FROM log), (TABLE child), (TABLE total)"""))
+        self.assertNotRegex(self.value(self.source, "SELECT pg_read_file(pg_current_logfile())"),
+                            "syntax error|unlogged_password")
         after = self.source.run(*dump)
         self.assertEqual(*(re.sub(r"(?m)^\\.*|.* REPLICA IDENTITY FULL;\n", "", text).split()
                            for text in (before, after)))
