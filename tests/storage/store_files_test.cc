@@ -397,6 +397,23 @@ TEST_F(StoreFilesTest, AScanTakesWholeBlocksAroundAFewChanges) {
   }
 }
 
+TEST_F(StoreFilesTest, AScanPassesAllBlocksOfADeadStretchAtOnce) {
+  ASSERT_TRUE(Adopt(0, 111'000, 5).ok());
+  for (int row = 150; row < 110'000; row += 10'000) Put(row, row + 10'000, 6, "");
+  ASSERT_EQ(Rows(), 1000u);
+  View view = rig_.NewView();
+  CountedBlocks blocks;
+  size_t rows = 0;
+  const auto count = [&rows](absl::string_view, Timestamp, absl::string_view) {
+    return ++rows > 0;
+  };
+  // Passing these blocks one by one would end the page.
+  const ScanRequest request{.range = {}, .at = kLater, .rows_max = 2000};
+  EXPECT_FALSE(VisitBlocks(&view, request, BlockOrder::kByKey, &blocks, count).value().rest);
+  EXPECT_EQ(blocks.rows, 900u);
+  EXPECT_EQ(rows, 100u);
+}
+
 TEST_F(StoreFilesTest, AScanTakesWholeBlocksOfAFileThatOverridesOthers) {
   ASSERT_TRUE(Adopt(0, 2000, 5, 2).ok());
   ASSERT_TRUE(Adopt(501, 504, 6).ok());

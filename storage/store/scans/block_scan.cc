@@ -134,15 +134,38 @@ class BlockScan {
     size_t number = file->FindBlock(cover.keys.start);
     if (number == blocks.size()) return ScanRows(cover.keys);
     bool placed = false;
-    for (KeyRange keys = cover.keys; !stopped_ && keys.start < cover.keys.end; ++number) {
+    for (KeyRange keys = cover.keys; !stopped_ && keys.start < cover.keys.end;) {
       keys.end = cover.keys.end;
       if (number + 1 < blocks.size() && blocks[number + 1].first_key < keys.end) {
         keys.end = Key(blocks[number + 1].first_key);
       }
       ASSIGN_OR_RETURN(placed, ScanBlock(*file, number, keys, cover.extents, placed));
-      keys.start = keys.end;
+      keys.start = std::exchange(keys.end, cover.keys.end);
+      ++number;
+      if (!placed && !stopped_ && !keys.empty())
+        RETURN_IF_ERROR(PassDeadBlocks(blocks, &number, &keys));
     }
     return absl::OkStatus();
+  }
+
+  // `left` begins with the block `number`. If a dead stretch covers several blocks from there, this
+  // passes them in one scan by rows, and advances both.
+  absl::Status PassDeadBlocks(const std::vector<BlockEntry>& blocks, size_t* number,
+                              KeyRange* left) {
+    KeyRange stored = StoredData(*left);
+    const std::vector<DeadStretch> dead = view_.database().dead_stretches().Find(
+        &stored, ScanOrder::kForward, 1, {request_.at, view_.writes().min});
+    if (dead.empty() || !dead.front().stored.Contains(DataPrefix(left->start)))
+      return absl::OkStatus();
+    const auto later = absl::MakeConstSpan(blocks).subspan(*number + 1);
+    const auto beyond = std::ranges::partition_point(later, [&](const BlockEntry& block) {
+      return block.first_key < left->end && DataPrefix(block.first_key) <= dead.front().stored.end;
+    });
+    if (beyond == later.begin()) return absl::OkStatus();
+    *number += static_cast<size_t>(beyond - later.begin());
+    const KeyRange passed{left->start, Key(blocks[*number].first_key)};
+    left->start = passed.end;
+    return ScanRows(passed);
   }
 
   // Returns the versions in `keys` by key, and then newest first, or nullopt if they are too many.
