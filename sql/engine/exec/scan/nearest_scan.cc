@@ -96,7 +96,7 @@ class NearestScanCursor final : public Cursor {
   static constexpr size_t kFetchRowsMax = 256;
   // A search that needs many rows must look further. These entries cost about as much as one row.
   static constexpr size_t kEntriesPerFetch = 32;
-  static constexpr size_t kLeavesPerScan = 16;
+  static constexpr size_t kLeavesPerScan = 32;
   static constexpr double kNoCutoff = std::numeric_limits<double>::infinity();
 
   // A leaf, or what is left of it.
