@@ -5,6 +5,7 @@ nth dimension is 1/n. The queries are drawn in the same way, and are not in the 
 Isochron searches with its default settings, and pgvector with the lowest hnsw.ef_search that finds
 95 % of the nearest ten.
 Isochron is measured again with an index that was created before the rows, and has grown with them.
+The three take turns in each round, so that a machine whose speed varies treats them alike.
 """
 
 import argparse
@@ -32,6 +33,7 @@ RECALL = 0.95
 DEFAULT_EFFORT, HIGHEST_EFFORT = 40, 1000  # Values of hnsw.ef_search.
 FOLDED_AFTER_SECONDS = 130  # A row must be a minute old, and the store looks once a minute.
 ROWS_PER_TRANSACTION = 1000
+ROUNDS = 9
 Cursor = psycopg2.extensions.cursor
 
 
@@ -39,7 +41,7 @@ class Figures(NamedTuple):
     build_seconds: float
     default_recall: float
     effort: int
-    query_milliseconds: list[float]  # The rounds are sorted.
+    query_milliseconds: list[float]  # One for each round.
 
 
 def draw_vectors(dimensions: int) -> Iterator[list[float]]:
@@ -66,10 +68,10 @@ def cpu_seconds(server: Server) -> float:
     return sum(int(file.read_text("ascii").split()[0]) for file in files) / 1e9
 
 
-def search(cursor: Cursor, queries: list[str]) -> list[set[int]]:
+def search(cursor: Cursor, queries: list[str], table: str = "items") -> list[set[int]]:
     found = []
     for query in queries:
-        cursor.execute("SELECT id FROM items ORDER BY embedding <=> %s LIMIT 10", [query])
+        cursor.execute(f"SELECT id FROM {table} ORDER BY embedding <=> %s LIMIT 10", [query])
         found.append({row[0] for row in cursor})
     return found
 
@@ -129,20 +131,21 @@ def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[
             effort = min(2 * effort, HIGHEST_EFFORT)
         effort = bisect.bisect_left(range(effort), RECALL, lo=1, key=recall)
     cursor.execute(f"SET hnsw.ef_search = {effort}")
-    rounds = []
-    for _ in range(5):
-        before = cpu_seconds(server)
-        search(cursor, queries)
-        rounds.append(1000 * (cpu_seconds(server) - before) / len(queries))
-    return Figures(build_seconds, default_recall, effort, sorted(rounds))
+    return Figures(build_seconds, default_recall, effort, [])
+
+
+def time_round(server: Server, cursor: Cursor, queries: list[str], table: str) -> float:
+    before = cpu_seconds(server)
+    search(cursor, queries, table)
+    return 1000 * (cpu_seconds(server) - before) / len(queries)
 
 
 def record_cost(report: Report, prefix: str, ours: Figures, theirs: Figures) -> None:
     own, peer = (statistics.median(each.query_milliseconds) for each in (ours, theirs))
     report.record(f"{prefix}CPU time of a query", own, "ms", at_most=round(2 * peer, 2),
                   against=("pgvector", peer))
-    report.record(f"{prefix}the same in the slowest round", ours.query_milliseconds[-1], "ms",
-                  against=("pgvector", theirs.query_milliseconds[-1]))
+    report.record(f"{prefix}the same in the slowest round", max(ours.query_milliseconds), "ms",
+                  against=("pgvector", max(theirs.query_milliseconds)))
 
 
 def main() -> int:
@@ -167,16 +170,20 @@ def main() -> int:
     vectors = draw_vectors(flags.dimensions)
     queries = [str([round(x, 6) for x in next(vectors)]) for _ in range(flags.queries)]
     rows = as_binary_copy(itertools.islice(vectors, flags.rows), flags.dimensions)
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
         peer = WithPgvector(folder, serializable=False)
-        with loaded(peer, rows, flags.dimensions) as cursor:
-            truth = search(cursor, queries)  # There is no index yet, so this is exact.
-            theirs = measure(peer, cursor, queries, truth)
+        at_peer = stack.enter_context(loaded(peer, rows, flags.dimensions))
+        truth = search(at_peer, queries)  # There is no index yet, so this is exact.
+        theirs = measure(peer, at_peer, queries, truth)
         node = Isochron(flags.isochron, folder, 1)
-        with loaded(node, rows, flags.dimensions) as cursor:
-            ours = measure(node, cursor, queries, truth)
-            grown = measure(node, cursor, queries, truth, lambda it: grow(node, it, flags.rows),
-                            FOLDED_AFTER_SECONDS)
+        at_node = stack.enter_context(loaded(node, rows, flags.dimensions))
+        ours = measure(node, at_node, queries, truth)
+        grown = measure(node, at_node, queries, truth, lambda it: grow(node, it, flags.rows),
+                        FOLDED_AFTER_SECONDS)
+        for _ in range(ROUNDS):
+            theirs.query_milliseconds.append(time_round(peer, at_peer, queries, "items"))
+            ours.query_milliseconds.append(time_round(node, at_node, queries, "source"))
+            grown.query_milliseconds.append(time_round(node, at_node, queries, "items"))
     report = Report()
     report.record("index build", ours.build_seconds, "s", at_most=round(theirs.build_seconds, 1),
                   against=("pgvector", theirs.build_seconds))
