@@ -71,6 +71,14 @@ bool KeepsValues(const Type& old_type, const Type& new_type) {
   return has_seconds && SecondDigits(from) <= SecondDigits(to);
 }
 
+// Whether a type that keeps the old values has room for digits that the old one has rounded away.
+bool HasMoreDigits(const Type& old_type, const Type& new_type) {
+  const Type from = BaseTypeOf(old_type);
+  const Type to = BaseTypeOf(new_type);
+  if (from.modifier < 0 || from == to) return false;
+  return from.id == TypeId::kNumeric ? to.modifier < 0 : from.id != TypeId::kVarchar;
+}
+
 // A key has no trailing zeros, and gets them back from the scale of its column. A column that loses
 // its scale must have them stored beside its keys.
 void KeepZerosOfKeys(const Type& old_type, size_t position, Table* table, Editor* editor) {
@@ -240,7 +248,8 @@ absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* edit
                  "cannot specify USING when altering type of generated column");
   }
   ASSIGN_OR_RETURN(const TypeConversion conversion, ConversionOf(*editor, action, old, type));
-  if (!conversion.is_old_value || !KeepsValues(old_type, type)) {
+  if (!conversion.is_old_value || !KeepsValues(old_type, type) ||
+      (column.generated() && HasMoreDigits(old_type, type))) {
     if (HasKeyColumn(table->primary(), position)) {
       RETURN_IF_ERROR(CheckKeyMayChange(*editor, *table));
     }
