@@ -62,11 +62,11 @@ absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const 
   absl::Status tried = attempt("password=none", ", connect = false");
   bool lacks_password = false;
   // Without a connection, PostgreSQL cannot notice that Isochron trusts its clients.
-  if (tried.ok() && !isochron.used_password()) {
+  if (tried.ok() && !connects && !isochron.used_password()) {
     ASSIGN_OR_RETURN(const std::string is_superuser, session.Value("SHOW is_superuser"));
     lacks_password = is_superuser != "on";
   }
-  if (tried.ok() && connects && !lacks_password) {
+  if (tried.ok() && connects) {
     tried = attempt(isochron.ConnectionString(), ", create_slot = false");
     lacks_password = sql::HasState(tried, kPasswordIsRequired);
   }

@@ -739,6 +739,8 @@ class WithoutSuperuser(Case):
         dump = [f"{databases.POSTGRESQL}/pg_dump", "--schema-only", "-tparent", "-tchild"]
         before = self.source.run(*dump)
         self.migrate()
+        self.assertNotRegex(self.value(self.source, "SELECT pg_read_file(pg_current_logfile())"),
+                            "syntax error|unlogged_password")
         self.nodes[0].sql("ALTER ROLE app PASSWORD 'secret'")
 
         url = f"postgresql://app@127.0.0.1:{self.source.port}/shop"
@@ -763,8 +765,6 @@ class WithoutSuperuser(Case):
         self.assertEqual("4\n4|1|3", self.value(self.source, """
             INSERT INTO parent (n) VALUES (4) RETURNING id;
             SELECT (SELECT count(*) FROM log), (TABLE child), (TABLE total)"""))
-        self.assertNotRegex(self.value(self.source, "SELECT pg_read_file(pg_current_logfile())"),
-                            "syntax error|unlogged_password")
         after = self.source.run(*dump)
         self.assertEqual(*(re.sub(r"(?m)^\\.*|.* REPLICA IDENTITY FULL;\n", "", text).split()
                            for text in (before, after)))
