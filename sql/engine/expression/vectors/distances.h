@@ -26,8 +26,8 @@ float TaxicabDistance(FloatSpan a, float scale, absl::string_view codes);
 // A point as multiples of `scale`. Sums of integers are exact, and faster than those of floats.
 struct ShortPoint {
   struct Sums {
-    double product = 0;  // That of the two operands.
-    double squares = 0;  // Those of the second.
+    double product = 0;  // The inner product of the two operands.
+    double squares = 0;  // The squares of the second.
   };
 
   static ShortPoint Of(FloatSpan point);

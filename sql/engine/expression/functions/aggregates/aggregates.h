@@ -1,6 +1,6 @@
 // Makes aggregates: from an accumulator class for the tables of registry.h, or for one call.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_AGGREGATES_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_AGGREGATES_H_
 
 #include <memory>
 #include <optional>
@@ -30,4 +30,4 @@ ExpressionPtr OrderAsArgument(SortOrder order);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_AGGREGATES_AGGREGATES_H_

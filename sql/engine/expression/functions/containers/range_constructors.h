@@ -1,6 +1,6 @@
 // The expressions that make ranges and multiranges, where no built-in function is called.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_RANGE_CONSTRUCTORS_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_RANGE_CONSTRUCTORS_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RANGE_CONSTRUCTORS_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RANGE_CONSTRUCTORS_H_
 
 #include "absl/status/statusor.h"
 #include "sql/engine/expression/expression.h"
@@ -17,4 +17,4 @@ absl::StatusOr<ExpressionPtr> WithCheckedBounds(Resolver* resolver, const Expres
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_RANGE_CONSTRUCTORS_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RANGE_CONSTRUCTORS_H_

@@ -1,7 +1,7 @@
 // Casts between record types. records.cc also implements the Resolver's methods for records and
 // domains.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_RECORDS_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_RECORDS_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RECORDS_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RECORDS_H_
 
 #include <utility>
 #include <vector>
@@ -38,4 +38,4 @@ ExpressionPtr OrRowOfNulls(const ExpressionPtr& record);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_RECORDS_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_CONTAINERS_RECORDS_H_

@@ -1,6 +1,6 @@
 // The templates of to_char(), to_date() and to_timestamp(): 'YYYY-MM-DD HH24:MI:SS'.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_MOMENT_FORMAT_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_MOMENT_FORMAT_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_MOMENT_FORMAT_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_MOMENT_FORMAT_H_
 
 #include <cstdint>
 #include <optional>
@@ -93,4 +93,4 @@ std::string OrdinalSuffix(int64_t number, bool upper);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_MOMENT_FORMAT_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_MOMENT_FORMAT_H_

@@ -1,7 +1,7 @@
 // The templates of to_char() and to_number() for numbers, such as '9,999.99' and 'FM990.0'
 // (PostgreSQL's manual, section 9.8). The locale is C.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FORMAT_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FORMAT_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_NUMBER_FORMAT_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_NUMBER_FORMAT_H_
 
 #include <cstdint>
 #include <optional>
@@ -54,4 +54,4 @@ absl::StatusOr<NumberFormat> ParseNumberFormat(absl::string_view text);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FORMAT_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_FORMATS_NUMBER_FORMAT_H_

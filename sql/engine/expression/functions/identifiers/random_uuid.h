@@ -1,6 +1,6 @@
 // The body of gen_random_uuid() and uuid_generate_v4().
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_RANDOM_UUID_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_RANDOM_UUID_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_RANDOM_UUID_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_RANDOM_UUID_H_
 
 #include <string>
 
@@ -22,4 +22,4 @@ void SetSecretOfUuids(const std::string& secret);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_RANDOM_UUID_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_RANDOM_UUID_H_

@@ -4,8 +4,8 @@
 // Ids ascend on one node, and roughly ascend across nodes. An id is the time in microseconds times
 // 4096, plus the node number. Node numbers in a cluster must therefore differ modulo 4096, and a
 // node generates at most a million ids per second on average.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_ROW_IDS_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_ROW_IDS_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_ROW_IDS_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_ROW_IDS_H_
 
 #include <algorithm>
 #include <atomic>
@@ -40,4 +40,4 @@ class RowIds {
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_ROW_IDS_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIERS_ROW_IDS_H_

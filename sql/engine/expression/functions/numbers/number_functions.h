@@ -1,6 +1,6 @@
 // Mathematical functions that also implement the operators @, ^, |/ and ||/.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FUNCTIONS_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FUNCTIONS_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBERS_NUMBER_FUNCTIONS_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBERS_NUMBER_FUNCTIONS_H_
 
 #include <cstdint>
 
@@ -36,4 +36,4 @@ absl::StatusOr<Decimal> DecimalLog(const Decimal& base, const Decimal& value);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBER_FUNCTIONS_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_NUMBERS_NUMBER_FUNCTIONS_H_

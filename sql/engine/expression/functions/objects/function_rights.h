@@ -1,6 +1,6 @@
 // The privilege EXECUTE, for built-in functions and routines alike.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_FUNCTION_RIGHTS_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_FUNCTION_RIGHTS_H_
 
 #include "sql/engine/catalog/rights/privileges.h"
 #include "sql/engine/expression/function.h"
@@ -18,4 +18,4 @@ inline bool IsOpenToPublic(const Function& function) {
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_FUNCTION_RIGHTS_H_

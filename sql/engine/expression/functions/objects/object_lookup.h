@@ -1,6 +1,6 @@
 // Finds catalog objects by name, with PostgreSQL's error for each kind that is missing.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_LOOKUP_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_LOOKUP_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_LOOKUP_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_LOOKUP_H_
 
 #include <cstdint>
 #include <optional>
@@ -56,4 +56,4 @@ CollationPtr CollationDefinedBy(const CollationDefinition& object);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_LOOKUP_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_LOOKUP_H_

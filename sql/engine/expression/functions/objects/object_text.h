@@ -1,7 +1,7 @@
 // The SQL text of names and definitions, as the catalog functions and system views show it. As in
 // PostgreSQL, a name has its schema only if the catalog's search path does not find it.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_TEXT_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_TEXT_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_TEXT_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_TEXT_H_
 
 #include <cstddef>
 #include <string>
@@ -65,4 +65,4 @@ const char* ShownAction(ForeignKey::Action action);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECT_TEXT_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_OBJECT_TEXT_H_

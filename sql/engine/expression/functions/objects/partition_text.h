@@ -1,6 +1,6 @@
 // The SQL text of partition keys, bounds and constraints, as PostgreSQL shows them.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_PARTITION_TEXT_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_PARTITION_TEXT_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_PARTITION_TEXT_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_PARTITION_TEXT_H_
 
 #include <string>
 #include <vector>
@@ -22,4 +22,4 @@ std::string ShownPartitionConstraint(const Display& display, const Table& partit
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_PARTITION_TEXT_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_PARTITION_TEXT_H_

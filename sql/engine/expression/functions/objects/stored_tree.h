@@ -1,6 +1,6 @@
 // Converts between the definitions of the catalog and resolved syntax trees.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_STORED_TREE_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_STORED_TREE_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_STORED_TREE_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_STORED_TREE_H_
 
 #include <string>
 #include <vector>
@@ -29,4 +29,4 @@ absl::StatusOr<syntax::Tree> ParseQuery(const std::string& text,
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_STORED_TREE_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_STORED_TREE_H_

@@ -1,6 +1,6 @@
 // Finds the functions of triggers by name, and prints triggers as pg_get_triggerdef() does.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_TRIGGER_TEXT_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_TRIGGER_TEXT_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_TRIGGER_TEXT_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_TRIGGER_TEXT_H_
 
 #include <string>
 
@@ -24,4 +24,4 @@ std::string ShownTriggerAction(const Catalog& catalog, const Trigger& trigger);
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_TRIGGER_TEXT_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_OBJECTS_TRIGGER_TEXT_H_

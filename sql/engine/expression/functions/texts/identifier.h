@@ -1,6 +1,6 @@
 // Quotes literals, and splits qualified names. QuoteIdentifier() is in sql/engine/print/names.h.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_IDENTIFIER_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_IDENTIFIER_H_
 
 #include <string>
 #include <vector>
@@ -20,4 +20,4 @@ absl::StatusOr<std::vector<std::string>> SplitIdentifiers(absl::string_view text
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_IDENTIFIER_H_

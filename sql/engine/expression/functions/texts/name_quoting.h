@@ -1,6 +1,6 @@
 // Applies the setting quote_all_identifiers to the functions that print names.
-#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_NAME_QUOTING_H_
-#define SQL_ENGINE_EXPRESSION_FUNCTIONS_NAME_QUOTING_H_
+#ifndef SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_NAME_QUOTING_H_
+#define SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_NAME_QUOTING_H_
 
 #include "absl/status/status.h"
 #include "sql/engine/expression/evaluate.h"
@@ -25,4 +25,4 @@ absl::Status WrapPrinter(const Function& self, Arguments arguments, const Evalua
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_NAME_QUOTING_H_
+#endif  // SQL_ENGINE_EXPRESSION_FUNCTIONS_TEXTS_NAME_QUOTING_H_
