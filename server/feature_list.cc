@@ -109,7 +109,7 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 constexpr std::array kFeaturesOfLevel4 = {
     feature::kOidRebuilds,   feature::kCorrectedResults, feature::kTrackingPrivilege,
     feature::kCheckFindings, feature::kClusterTime,      feature::kMeasuredRecall,
-    feature::kEntryBounds,
+    feature::kEntryBounds,   feature::kSplitsIntoSets,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

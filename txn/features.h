@@ -24,6 +24,9 @@ inline constexpr Feature kFollowingBlocks{Level::k3, "a block that follows a pro
 inline constexpr Feature kDeferredLocks{Level::k3, "a read that defers its lock"};
 inline constexpr Feature kOutcomePages{Level::k3, "a page of outcomes"};
 
+// Release 0.4.0.
+inline constexpr Feature kSplitsIntoSets{Level::k4, "a split into two sets of ranges"};
+
 }  // namespace runtime::feature
 
 #endif  // TXN_FEATURES_H_

@@ -27,6 +27,8 @@ TEST(ReshapingTest, InvalidSplitsAreRefusedWithAReason) {
       {{4, "c", GroupId(9)}, absl::StatusCode::kInvalidArgument, "begins at this key already"},
       {{4, "m", GroupId(9)}, absl::StatusCode::kInvalidArgument, "a key that it does not have"},
       {{4, "a", GroupId(9)}, absl::StatusCode::kInvalidArgument, "a key that it does not have"},
+      {{4, "f", GroupId(9), {"f", "h"}}, absl::StatusCode::kOk, ""},
+      {{4, "f", GroupId(9), {"p", "t"}}, absl::StatusCode::kInvalidArgument, "none of the keys"},
       {{4, "f", GroupId(7)}, absl::StatusCode::kInvalidArgument, "with a new number"},
       {{4, "f", GroupId()}, absl::StatusCode::kInvalidArgument, "with a new number"},
   };

@@ -96,6 +96,27 @@ TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
   EXPECT_EQ(cluster.Do(SplitCommitOf(cluster, "t", "3")).kind, Kind::kWrongRange);
 }
 
+TEST(ShardSplitTest, ASplitIntoSetsLeavesTheKeysBetweenThem) {
+  ShardCluster cluster(1);
+  Timestamp written;
+  for (const char* key : {"c", "f", "k", "p", "t"})
+    written = cluster.Do(SplitCommitOf(cluster, key, "1")).timestamp;
+  Split split = SplitAt("e");
+  split.within = KeySet::Of({{"e", "h"}, {"m", "r"}});
+  EXPECT_EQ(cluster.Do(split).descriptor.keys, KeySet::Of({{"a", "e"}, {"h", "m"}, {"r", "z"}}));
+  WriteTo(cluster, "p", "2", kChild);
+  WriteTo(cluster, "k", "2", kShardGroup);
+  EXPECT_EQ(cluster.Do(SplitCommitOf(cluster, "p", "3")).kind, Kind::kWrongRange);
+  EXPECT_EQ(cluster.Do(SplitCommitOf(cluster, "k", "3"), Timestamp::Min(), kChild).kind,
+            Kind::kWrongRange);
+  ExpectWhole(cluster);
+  for (const int node : kMembers) {
+    EXPECT_EQ(cluster.machine(node, kChild).descriptor(), (ShardDescriptor{split.within, 2}));
+    for (const char* key : {"f", "p"}) EXPECT_EQ(*cluster.Read(node, key, written, kChild), "1");
+    for (const char* key : {"c", "k", "t"}) EXPECT_EQ(*cluster.Read(node, key, written), "1");
+  }
+}
+
 TEST(ShardSplitTest, TheNewShardRefusesReadsOfCollectedVersions) {
   ShardCluster cluster(1, ShortRetention());
   const Timestamp collected = cluster.Do(SplitCommitOf(cluster, "t", "1")).timestamp;

@@ -44,6 +44,10 @@ absl::Status CheckSplit(GroupId group, const ShardDescriptor& shard, const Split
                                                    "have: it has ",
                                                    PrintRanges(shard.keys)));
   }
+  if (order.GivenBy(shard).empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("shard ", group.value(), " has none of the keys that are to be split off"));
+  }
   return absl::OkStatus();
 }
 

@@ -15,13 +15,17 @@
 
 namespace txn {
 
-// The shard keeps the keys below `at`. The rest go to the new group `child`, which starts with the
-// same members. The id `child` must never have been used.
+// The shard's keys from `at` on that are `within` a set go to the new group `child`, which starts
+// with the same members. The id `child` must never have been used.
 struct SplitOrder {
   uint64_t generation = 0;
   Key at;
   GroupId child;
+  KeySet within = {};
 
+  KeySet GivenBy(const ShardDescriptor& shard) const {
+    return shard.keys.Within(within).Within({at, ""});
+  }
   friend bool operator==(const SplitOrder&, const SplitOrder&) = default;
 };
 

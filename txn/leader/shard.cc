@@ -71,7 +71,7 @@ runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
 runtime::Task<void> Shard::RunSplit(GroupPtr group, SplitOrder order,
                                     std::shared_ptr<Order> state) {
   const std::optional<paxos::Ballot> ballot = participant_.ballot();
-  const KeySet given = MachineOf(group).descriptor().keys.Within({order.at, ""});
+  const KeySet given = order.GivenBy(MachineOf(group).descriptor());
   absl::StatusOr<std::string> locks =
       ballot ? participant_.Close(group, given, order.child) : paxos::NotLeader(group->id(), {});
   state->result = locks.status();
@@ -89,7 +89,8 @@ runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot
                          .at = order.at,
                          .child = order.child,
                          .floor = participant_.GuardedIn({order.at, before.keys.span().end}),
-                         .locks = std::move(locks)};
+                         .locks = std::move(locks),
+                         .within = order.within};
   context_.world.experiments().Probe("txn.wait.split_entry");
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                       co_await group->Propose(EncodeCommand(split), runtime::Timestamp::Min(),

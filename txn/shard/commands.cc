@@ -201,16 +201,19 @@ std::string Encode(const Split& split) {
   out.set_child(split.child.value());
   out.set_floor(split.floor.nanoseconds());
   out.set_locks(split.locks);
+  if (split.within != KeySet()) wire::Encode(split.within, out.mutable_within());
   return Finish(Tag::kSplit, out);
 }
 
 absl::StatusOr<ShardCommand> Decode(proto::Split* in) {
   if (in->child() == 0 || in->generation() == 0) return Bad("a split without numbers");
+  ASSIGN_OR_RETURN(KeySet within, wire::Decode(in->within()));
   return Split{.generation = in->generation(),
                .at = std::move(*in->mutable_at()),
                .child = GroupId(in->child()),
                .floor = Timestamp(in->floor()),
-               .locks = std::move(*in->mutable_locks())};
+               .locks = std::move(*in->mutable_locks()),
+               .within = std::move(within)};
 }
 
 std::string Encode(const Offer& offer) {

@@ -119,9 +119,9 @@ struct Trim {
   friend bool operator==(const Trim&, const Trim&) = default;
 };
 
-// SH-SPLIT: moves the keys from `at` on, in all their ranges, to the new shard `child`. Both shards
-// get the next generation. A transaction prepared on moved keys becomes prepared in both, and this
-// shard forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
+// SH-SPLIT: moves the keys from `at` on that are `within` a set to the new shard `child`. Both
+// shards get the next generation. A transaction prepared on moved keys becomes prepared in both, and
+// this shard forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
 struct Split {
   uint64_t generation = 0;
   Key at;
@@ -129,6 +129,7 @@ struct Split {
   // `child` writes only above this timestamp, to honour the leader's promises for these keys.
   Timestamp floor = Timestamp::Min();
   std::string locks = {};  // The open transactions' locks on these keys (TX-BEQUEST).
+  KeySet within = {};      // Any set but all keys needs level 4.
 
   friend bool operator==(const Split&, const Split&) = default;
 };

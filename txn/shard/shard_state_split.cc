@@ -25,8 +25,9 @@ PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeySet& ke
 
 absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
   // SH-FENCE: a stale or invalid split has no effect.
-  const ShardDescriptor given{descriptor_.keys.Within({split->at, ""}), descriptor_.generation + 1};
-  KeySet kept = descriptor_.keys.Without({split->at, ""});
+  const KeySet asked = split->within.Within({split->at, ""});
+  const ShardDescriptor given{descriptor_.keys.Within(asked), descriptor_.generation + 1};
+  KeySet kept = descriptor_.keys.Without(asked);
   if (split->generation != descriptor_.generation || given.keys.empty() || kept.empty() ||
       offers_keys_) {
     return WrongRange();

@@ -91,7 +91,7 @@ std::vector<Scenario> TransactionScenarios() {
        "transactions while shards split, merge and move: each key has one shard",
        RunRebalanceScenario,
        {"simulation.shard_split", "simulation.shards_merged", "simulation.ranges_joined",
-        "simulation.range_divided", "txn.reclaim_searched"}},
+        "simulation.range_divided", "simulation.split_into_sets", "txn.reclaim_searched"}},
       {"witnesses",
        "the same with witnesses and read-only replicas: either data centre may be lost",
        RunWitnessesScenario,

@@ -55,8 +55,8 @@ void GuardTruth::Reshaped(const LeaderSight& leader, const storage::KeySet& befo
     if (other.first == term.first && other != term) CheckAbove(leader, until, other.first);
   }
   for (const Given& given : given_) CheckGiven(leader, given);
-  if (keys.empty() || keys.span().end.empty()) return;
-  const storage::KeySet lost = before.Within({keys.span().end, ""});
+  if (keys.empty()) return;
+  const storage::KeySet lost = before.Without(keys);
   for (const auto& [id, open] : leader.participant->transactions()) {
     const Timestamp until = std::max(open.guard, open.promised);
     const auto is_lost = [&](const txn::HeldLock& one) { return lost.Overlaps(one.lock.range); };

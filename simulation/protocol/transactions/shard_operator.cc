@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
@@ -42,6 +43,21 @@ std::vector<storage::Key> KeysOf(paxos::Host* host, const paxos::Group& group,
     for (const storage::Row& row : rows->rows) keys.push_back(row.key);
   }
   return keys;
+}
+
+// Returns up to three ranges. Each begins and ends at one of the keys, which ascend.
+storage::KeySet DrawSet(Random* random, const std::vector<storage::Key>& keys) {
+  std::set<storage::Key> bounds;
+  for (int64_t left = random->Uniform(2, 6); left > 0; --left) bounds.insert(Drawn(random, keys));
+  std::vector<storage::KeyRange> ranges;
+  for (const storage::Key& bound : bounds) {
+    if (!ranges.empty() && ranges.back().end.empty()) {
+      ranges.back().end = bound;
+    } else {
+      ranges.push_back({bound, ""});
+    }
+  }
+  return storage::KeySet::Of(std::move(ranges));
 }
 
 }  // namespace
@@ -110,12 +126,18 @@ Task<absl::Status> ShardOperator::Split(Group group) {
   const std::vector<storage::Key> keys = KeysOf(node_.host(), *group, shard.keys);
   if (keys.empty()) co_return absl::OkStatus();
   truth_.last_group = GroupId(truth_.last_group.value() + 1);
-  const txn::SplitOrder order{.generation = shard.generation,
-                              .at = Drawn(&universe_.random(), keys),
-                              .child = truth_.last_group};
+  txn::SplitOrder order{.generation = shard.generation,
+                        .at = Drawn(&universe_.random(), keys),
+                        .child = truth_.last_group};
+  if (universe_.random().Chance(0.5)) {
+    order.within = DrawSet(&universe_.random(), keys);
+    order.at = order.within.span().start;
+  }
   last_split_.emplace(group->id(), order);
   CO_RETURN_IF_ERROR(co_await node_.shards().Split(group->id(), order));
   universe_.experiments().Probe("simulation.shard_split");
+  if (order.GivenBy(shard) != shard.keys.Within({order.at, ""}))
+    universe_.experiments().Probe("simulation.split_into_sets");
   KeysMoved(order.at);
   co_return absl::OkStatus();
 }
