@@ -44,6 +44,8 @@ set(ISOCHRON_HOT_SOURCES
     cluster/loops/shard_map_copy.cc
     cluster/directory/shard_table.cc
     shardmaster/gauge.cc
+    shardmaster/kernel/splits/cut.cc
+    shardmaster/kernel/splits/halves.cc
     # nextval() runs for each inserted row.
     sql/engine/coordination/sequences.cc
     sql/engine/system/sequences.cc

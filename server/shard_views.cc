@@ -17,6 +17,7 @@
 #include "server/off_loop.h"
 #include "server/sql_values.h"
 #include "shardmaster/kernel/placements.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/layout/placement_uses.h"
@@ -81,10 +82,7 @@ std::vector<Row> RowsOfShards(const sql::Catalog* catalog, const Picture& pictur
                               const cluster::ShardTable& known) {
   std::map<storage::GroupId, const Picture::Shard*> led;
   for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
-  std::map<storage::GroupId, std::string> whole;
-  for (shardmaster::Placement& placement : shardmaster::ListPlacements(picture)) {
-    whole[placement.group] = std::move(placement.whole);
-  }
+  std::map<storage::GroupId, std::string> whole = shardmaster::ExplainWholeShards(picture);
   std::multimap<storage::Key, storage::GroupId> by_start;
   for (const auto& [group, shard] : known.by_group())
     by_start.emplace(shard.descriptor.keys.span().start, group);
@@ -106,7 +104,8 @@ std::vector<Row> RowsOfShards(const sql::Catalog* catalog, const Picture& pictur
                     Datum(TablesIn(*catalog, shard.descriptor.keys)), Datum(std::move(nodes)),
                     now == nullptr ? Datum() : ToNumber(now->leader.value()),
                     now == nullptr ? Datum() : ToNumber(now->load.bytes),
-                    now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
+                    now == nullptr ? Datum() : Datum(now->load.requests),
+                    TextOrNull(sql::NameKeysIn(*catalog, whole[group])),
                     Datum(std::move(by_role[paxos::MemberRole::kWitness])),
                     Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
   }
@@ -252,6 +251,15 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::ClusterLevel(const sql::Catal
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* catalog) {
   Picture picture = co_await master_.TakePicture();
+  // Only the whole picture tells why a busy shard is not split. It needs the first shard's leader.
+  const auto is_busy = [&picture](const Picture::Shard& shard) {
+    return shard.load.requests >= shardmaster::kSplitShare * picture.requests_max;
+  };
+  if (std::ranges::any_of(picture.shards, is_busy)) {
+    absl::StatusOr<Picture> whole =
+        co_await runtime::WithTimeout(kCallTimeout, master_.TakeWholePicture());
+    if (whole.ok()) picture = *std::move(whole);
+  }
   co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfShards, catalog,
                                       std::move(picture));
 }

@@ -20,6 +20,10 @@ add_floor(
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc
+    kernel/splits/cut.cc
+    kernel/splits/halves.cc
+    kernel/splits/load_splits.cc
+    kernel/splits/trials.cc
     led_shards.cc
     loop_changer.cc
     master.cc

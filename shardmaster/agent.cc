@@ -71,7 +71,8 @@ void ShardAgent::Start() {
   changer_.Start();
   runtime::Executor* const loop = &runtime::Executor::Current();
   answering_.push_back(world_.network().Serve(
-      cluster::kLeads.path, loop, [this](NodeId, const std::string&) { return Leads(); }));
+      cluster::kLeads.path, loop,
+      [this](NodeId, std::string request) { return Leads(std::move(request)); }));
   answering_.push_back(runtime::Serve<wire::ChangeRequest, wire::ChangeReply>(
       &world_.network(), cluster::kChange, loop,
       [this](NodeId, wire::ChangeRequest request) { return Change(std::move(request)); }));
@@ -101,10 +102,12 @@ Task<bool> ShardAgent::CloseGauge(cluster::ShardLoop* loop) {
   co_return true;
 }
 
-Task<wire::LeadsReply> ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
-  std::vector<GroupId> ids;
-  for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
-    if (group->leading()) ids.push_back(group->id());
+Task<wire::LeadsReply> ShardAgent::LeadsOf(cluster::ShardLoop* loop, std::vector<GroupId> sampled) {
+  std::vector<GroupId> ids = sampled;
+  if (sampled.empty()) {
+    for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
+      if (group->leading()) ids.push_back(group->id());
+    }
   }
   wire::LeadsReply reply;
   for (int walked = 0; const GroupId id : ids) {
@@ -119,7 +122,7 @@ Task<wire::LeadsReply> ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
     if (!record) continue;
     wire::LeadsReply::Led* const led = reply.add_shards();
     Encode(*record, led->mutable_shard());
-    Encode(GaugeOf(loop).LoadOf(group.get()), led->mutable_load());
+    Encode(GaugeOf(loop).LoadOf(group.get(), !sampled.empty()), led->mutable_load());
     for (const NodeId node : group->absent()) led->add_absent(node.value());
     for (const NodeId node : group->outrun()) led->add_outrun(node.value());
     for (const paxos::Member& member : group->replica().configuration().members()) {
@@ -131,10 +134,13 @@ Task<wire::LeadsReply> ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
   co_return reply;
 }
 
-Task<absl::StatusOr<std::string>> ShardAgent::Leads() {
+Task<absl::StatusOr<std::string>> ShardAgent::Leads(std::string encoded) {
+  wire::LeadsRequest request;
+  if (!request.ParseFromString(encoded)) co_return absl::InvalidArgumentError("malformed request");
+  const std::vector<GroupId> sampled(request.sampled().begin(), request.sampled().end());
   std::vector<Task<wire::LeadsReply>> walks;
   for (cluster::ShardLoop* const loop : loops_.all())
-    walks.push_back(runtime::RunOn(loop->executor(), LeadsOf(loop)));
+    walks.push_back(runtime::RunOn(loop->executor(), LeadsOf(loop, sampled)));
   wire::LeadsReply reply;
   for (wire::LeadsReply& part : co_await runtime::WhenAll(std::move(walks))) {
     std::vector<wire::LeadsReply::Led*> shards(part.shards_size());

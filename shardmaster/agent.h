@@ -40,10 +40,11 @@ class ShardAgent {
   // These three run on `loop`.
   ShardGauge& GaugeOf(cluster::ShardLoop* loop);
   runtime::Task<bool> CloseGauge(cluster::ShardLoop* loop);
-  runtime::Task<isochron::server::LeadsReply> LeadsOf(cluster::ShardLoop* loop);
+  runtime::Task<isochron::server::LeadsReply> LeadsOf(cluster::ShardLoop* loop,
+                                                      std::vector<storage::GroupId> sampled);
 
   // Returns an encoded LeadsReply.
-  runtime::Task<absl::StatusOr<std::string>> Leads();
+  runtime::Task<absl::StatusOr<std::string>> Leads(std::string encoded);
   runtime::Task<absl::StatusOr<isochron::server::ChangeReply>> Change(
       isochron::server::ChangeRequest request);
 

@@ -44,18 +44,14 @@ void ShardGauge::Start(paxos::Host* host) {
   scope_.Spawn(Work());
 }
 
-ShardLoad ShardGauge::LoadOf(paxos::Group* group) {
+ShardLoad ShardGauge::LoadOf(paxos::Group* group, bool with_samples) {
   txn::LoadMeter& meter = MachineOf(group).load();
   meter.Look(runtime::Executor::Current().Now());
-  ShardLoad load{
-      .requests = meter.requests(), .writes = meter.writes(), .settled = meter.settled()};
-  // An idle shard is never split for load, so it needs no split keys.
-  if (load.requests >= 1) {
-    txn::LoadMeter::Halves halves = meter.FindHalves();
-    load.half = std::move(halves.at);
-    load.eighths = std::move(halves.eighths);
-    load.why_whole = std::move(halves.why_not);
-  }
+  ShardLoad load{.requests = meter.requests(),
+                 .writes = meter.writes(),
+                 .settled = meter.settled(),
+                 .recent_requests = meter.recent_requests()};
+  if (with_samples) load.samples = meter.AskForSamples(runtime::Executor::Current().Now());
   load.sized = HasAllRanges(group);
   if (!load.sized) return load;
   const storage::KeySet& keys = MachineOf(group).descriptor().keys;

@@ -1,4 +1,4 @@
-// ShardGauge: measures the load, size and possible split keys of the shards that this node leads.
+// ShardGauge: measures the load and size of the shards that this node leads.
 //
 // The shards count their own requests (txn/kernel/load_meter.h). Sizes come from a throttled
 // background scan of one range at a time. It is repeated only after substantial writes, or if the
@@ -30,7 +30,7 @@ class ShardGauge {
   runtime::Task<void> Close() { return scope_.Close(); }
 
   // `group` must belong to the host and have a shard as its state machine.
-  ShardLoad LoadOf(paxos::Group* group);
+  ShardLoad LoadOf(paxos::Group* group, bool with_samples);
 
  private:
   struct RangeSize {

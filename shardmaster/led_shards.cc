@@ -45,4 +45,14 @@ LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>
   return all;
 }
 
+void ReadSamples(const wire::LeadsReply& reply, std::vector<Picture::Shard>* shards) {
+  for (const wire::LeadsReply::Led& led : reply.shards()) {
+    if (led.load().samples().empty()) continue;
+    const auto shard =
+        std::ranges::find(*shards, storage::GroupId(led.shard().group()), &Picture::Shard::group);
+    if (shard != shards->end() && shard->generation == led.shard().generation())
+      shard->load.samples = Decode(led.load()).samples;
+  }
+}
+
 }  // namespace shardmaster

@@ -20,6 +20,9 @@ LedShards ReadLedShards(
     std::vector<std::pair<runtime::NodeId, isochron::server::LeadsReply>> leaders,
     const cluster::ShardTable& known);
 
+// Gives the shards the samples of a later report, unless their keys have changed since.
+void ReadSamples(const isochron::server::LeadsReply& reply, std::vector<Picture::Shard>* shards);
+
 }  // namespace shardmaster
 
 #endif  // SHARDMASTER_LED_SHARDS_H_

@@ -21,6 +21,7 @@
 #include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
 #include "shardmaster/kernel/decide.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 #include "shardmaster/led_shards.h"
 #include "shardmaster/master_records.h"
 #include "shardmaster/wants.h"
@@ -76,12 +77,18 @@ struct Plan {
   std::vector<Order> orders;
   std::map<GroupId, NodeId> leaders;  // Only the shards that have an order are listed.
   KnownLoads loads;
+  SplitTrials trials;
   bool awaits_copy = false;  // A read-only replica is filling, and no order will report its end.
 };
 
-Plan MakePlan(Picture picture, KnownLoads loads) {
+Plan MakePlan(Picture picture, KnownLoads loads, SplitTrials trials, MonotonicTime now) {
   loads.Complete(&picture);
-  Plan plan{.orders = Decide(picture), .leaders = {}, .loads = std::move(loads)};
+  trials.Review(now, &picture);
+  Plan plan{.orders = Decide(picture),
+            .leaders = {},
+            .loads = std::move(loads),
+            .trials = std::move(trials)};
+  plan.trials.Begin(now, picture, plan.orders);
   for (const Order& order : plan.orders) plan.leaders.try_emplace(order.group);
   for (const Picture::Shard& shard : picture.shards) {
     if (plan.leaders.contains(shard.group)) plan.leaders[shard.group] = shard.leader;
@@ -146,6 +153,7 @@ Task<void> ShardMaster::Work() {
     if (!active) {
       under_way_.clear();
       loads_ = {};
+      trials_ = {};
     } else if (!co_await LookAfterAll()) {
       pause = options_.look_every;
     }
@@ -181,10 +189,12 @@ Task<bool> ShardMaster::LookAfterAll() {
   // After an error, the next round finds the same work again.
   (co_await ForgetCuts(picture->obsolete_cuts)).IgnoreError();
   (co_await BridgeGap(&*picture)).IgnoreError();
-  Plan plan = co_await OffLoop([seen = *std::move(picture), loads = std::move(loads_)]() mutable {
-    return MakePlan(std::move(seen), std::move(loads));
+  Plan plan = co_await OffLoop([seen = *std::move(picture), loads = std::move(loads_),
+                                trials = std::move(trials_), now = Now()]() mutable {
+    return MakePlan(std::move(seen), std::move(loads), std::move(trials), now);
   });
   loads_ = std::move(plan.loads);
+  trials_ = std::move(plan.trials);
   const bool something = !plan.orders.empty() || plan.awaits_copy;
   BeginOrders(std::move(plan.orders), plan.leaders);
   co_return something;
@@ -357,12 +367,14 @@ Task<absl::Status> ShardMaster::RemoveNode(NodeId node) {
 
 // --- Pictures ---
 
-Task<absl::StatusOr<wire::LeadsReply>> ShardMaster::AskLeads(NodeId node) {
+Task<absl::StatusOr<wire::LeadsReply>> ShardMaster::AskLeads(NodeId node,
+                                                             std::vector<GroupId> sampled) {
   constexpr size_t kBytesOnLoopMax = 16 << 10;
-  CO_ASSIGN_OR_RETURN(std::string bytes,
-                      co_await world_.network().Call(node, cluster::kLeads.path,
-                                                     wire::LeadsRequest().SerializeAsString(),
-                                                     options_.call_timeout));
+  wire::LeadsRequest request;
+  for (const GroupId group : sampled) request.add_sampled(group.value());
+  CO_ASSIGN_OR_RETURN(std::string bytes, co_await world_.network().Call(node, cluster::kLeads.path,
+                                                                        request.SerializeAsString(),
+                                                                        options_.call_timeout));
   if (bytes.size() <= kBytesOnLoopMax) co_return runtime::ParseReply(cluster::kLeads, node, bytes);
   co_return co_await OffLoop([node, bytes = std::move(bytes)] {
     return runtime::ParseReply(cluster::kLeads, node, bytes);
@@ -431,6 +443,22 @@ Task<void> ShardMaster::AddNodeLoads(Picture* picture) {
   }
 }
 
+Task<void> ShardMaster::AddSamples(Picture* picture) {
+  std::vector<Task<absl::StatusOr<wire::LeadsReply>>> asking;
+  for (auto& [node, groups] : ChooseSampled(*picture))
+    asking.push_back(AskLeads(node, std::move(groups)));
+  if (asking.empty()) co_return;
+  std::vector<absl::StatusOr<wire::LeadsReply>> replies =
+      co_await runtime::WhenAll(std::move(asking));
+  picture->shards = co_await OffLoop(
+      [shards = std::move(picture->shards), replies = std::move(replies)]() mutable {
+        for (const absl::StatusOr<wire::LeadsReply>& reply : replies) {
+          if (reply.ok()) ReadSamples(*reply, &shards);
+        }
+        return std::move(shards);
+      });
+}
+
 Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes wishes, co_await rows_.ReadWishes());
   // These are read second, so a cut among keys that they do not use belongs to dropped data.
@@ -451,7 +479,9 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   Picture picture = co_await TakePicture();
   picture.roles = world_.level().Allows(runtime::feature::kMemberRoles);
   picture.range_sets = world_.level().Allows(runtime::feature::kRangeSets);
+  picture.splits_into_sets = world_.level().Allows(runtime::feature::kSplitsIntoSets);
   co_await AddNodeLoads(&picture);
+  co_await AddSamples(&picture);
   AddWants(wishes, std::move(ranges), world_.clocks().Realtime(), &picture);
   co_return picture;
 }

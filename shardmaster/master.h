@@ -35,6 +35,7 @@
 #include "shardmaster/kernel/known_loads.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
+#include "shardmaster/kernel/splits/trials.h"
 #include "shardmaster/master_rows.h"
 #include "shardmaster/node_gauge.h"
 #include "shardmaster/node_meter.h"
@@ -84,7 +85,8 @@ class ShardMaster {
 
   // Asks all nodes in parallel for the shards that they lead.
   runtime::Task<Picture> TakePicture();
-  // Like TakePicture(), but adds the nodes' loads, the operators' requests and the RangeWishes.
+  // Like TakePicture(), but adds the nodes' loads, the samples of busy shards, the operators'
+  // requests and the RangeWishes.
   runtime::Task<absl::StatusOr<Picture>> TakeWholePicture();
   // Sends the order to the shard's leader and records its completion, or returns the leader's
   // error.
@@ -137,10 +139,12 @@ class ShardMaster {
   runtime::Task<void> AskHealth(runtime::NodeId node);
   void JudgeNodes(Picture* picture) const;
 
-  runtime::Task<absl::StatusOr<isochron::server::LeadsReply>> AskLeads(runtime::NodeId node);
+  runtime::Task<absl::StatusOr<isochron::server::LeadsReply>> AskLeads(
+      runtime::NodeId node, std::vector<storage::GroupId> sampled = {});
   runtime::Task<absl::StatusOr<isochron::server::HealthReply>> Answer(bool with_load);
   runtime::Task<absl::StatusOr<isochron::server::HealthReply>> AskLoad(runtime::NodeId node);
   runtime::Task<void> AddNodeLoads(Picture* picture);
+  runtime::Task<void> AddSamples(Picture* picture);
 
   runtime::World& world_;
   cluster::ShardDirectory& directory_;
@@ -151,6 +155,7 @@ class ShardMaster {
   WishSource wish_source_;
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;
+  SplitTrials trials_;
   NodeMeter meter_;
   runtime::Event news_;  // Set when a replica is added or promoted, and when a load begins.
   std::map<runtime::NodeId, Health> health_;  // Collected since this master became active.

@@ -28,6 +28,23 @@ wire::ChangeRequest::Kind Encode(Order::Kind kind) {
   return wire::ChangeRequest::LEAD;
 }
 
+void Encode(const txn::LoadSample& sample, wire::Load::Sample* out) {
+  out->set_client(sample.client.value());
+  for (const txn::LoadSample::Touch& touch : sample.touches) {
+    wire::Load::Sample::Touch* const one = out->add_touches();
+    one->set_key(touch.key);
+    one->set_end(touch.end);
+    one->set_writes(touch.writes);
+  }
+}
+
+txn::LoadSample Decode(const wire::Load::Sample& in) {
+  txn::LoadSample sample{.client = runtime::NodeId(in.client())};
+  for (const wire::Load::Sample::Touch& touch : in.touches())
+    sample.touches.push_back({touch.key(), touch.end(), touch.writes()});
+  return sample;
+}
+
 }  // namespace
 
 void Encode(const ShardLoad& load, wire::Load* out) {
@@ -35,25 +52,24 @@ void Encode(const ShardLoad& load, wire::Load* out) {
   out->set_writes(load.writes);
   out->set_bytes(load.bytes);
   out->set_middle(load.middle);
-  out->set_half(load.half);
-  out->set_why_whole(load.why_whole);
   out->set_settled(load.settled);
   out->set_sized(load.sized);
-  for (const storage::Key& key : load.eighths) out->add_eighths(key);
   for (const uint64_t bytes : load.range_bytes) out->add_range_bytes(bytes);
+  out->set_recent_requests(load.recent_requests);
+  for (const txn::LoadSample& sample : load.samples) Encode(sample, out->add_samples());
 }
 
 ShardLoad Decode(const wire::Load& in) {
-  return {.requests = in.requests(),
-          .writes = in.writes(),
-          .bytes = in.bytes(),
-          .settled = in.settled(),
-          .sized = in.sized(),
-          .middle = in.middle(),
-          .half = in.half(),
-          .eighths = {in.eighths().begin(), in.eighths().end()},
-          .why_whole = in.why_whole(),
-          .range_bytes = {in.range_bytes().begin(), in.range_bytes().end()}};
+  ShardLoad load{.requests = in.requests(),
+                 .writes = in.writes(),
+                 .bytes = in.bytes(),
+                 .settled = in.settled(),
+                 .sized = in.sized(),
+                 .middle = in.middle(),
+                 .range_bytes = {in.range_bytes().begin(), in.range_bytes().end()},
+                 .recent_requests = in.recent_requests()};
+  for (const wire::Load::Sample& sample : in.samples()) load.samples.push_back(Decode(sample));
+  return load;
 }
 
 void Encode(const NodeLoad& load, wire::NodeLoad* out) {
@@ -101,6 +117,11 @@ wire::ChangeRequest ToRequest(const Order& order) {
   request.set_loop(order.loop);
   request.set_role(static_cast<isochron::paxos::Member::Role>(order.role));
   request.set_key(order.at);
+  if (order.within != storage::KeySet()) {
+    request.mutable_within()->set_start(order.within.span().start);
+    request.mutable_within()->set_end(order.within.span().end);
+    request.mutable_within()->set_inner(order.within.EncodeInner());
+  }
   request.set_other(order.other.value());
   request.set_other_generation(order.other_generation);
   request.set_configured_at(order.configured_at.value());

@@ -33,7 +33,7 @@ void EndTick(NodeMeter* meter, const ProcessorTime& before, const ProcessorTime&
   }
   const double idle =
       before.idle && after.idle ? share(*after.idle - *before.idle, after.cores) : 1;
-  meter->EndTick(cpu, std::min(1 - cpu, idle));
+  meter->EndTick(cpu, std::min(1 - cpu, idle), passed - NodeMeter::kTick);
 }
 
 }  // namespace

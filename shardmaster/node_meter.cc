@@ -10,7 +10,11 @@ namespace {
 
 // The weight of the newest tick in the averages of the CPU.
 constexpr double kCpuWeight = 0.3;
-// A node is busy after this many ticks above kCpuBusy.
+// Requests wait if this share of the recent ticks have waited this long.
+constexpr double kWaitingShare = 0.2;
+constexpr double kWaitingWeight = 0.05;
+constexpr runtime::Duration kLongWait = std::chrono::milliseconds(2);
+// A node is busy after this many ticks with too much load.
 constexpr int kBusyTicks = 10 * NodeMeter::kTicksPerSecond;
 // Clients that wait for remote leaders run slower, so a node can seem relieved although its demand
 // is the same. Each time that it soon is busy again, it waits this many times as long.
@@ -28,11 +32,12 @@ void NodeMeter::Add(const txn::ShardUses& uses) {
   }
 }
 
-void NodeMeter::EndTick(double cpu, double spare) {
+void NodeMeter::EndTick(double cpu, double spare, runtime::Duration waited) {
   ++ticks_;
   AgeUses();
   cpu_ += kCpuWeight * (cpu - cpu_);
   spare_ += kCpuWeight * (spare - spare_);
+  waiting_ += kWaitingWeight * ((waited >= kLongWait ? 1 : 0) - waiting_);
   JudgeStrain();
 }
 
@@ -58,7 +63,7 @@ void NodeMeter::AgeUses() {
 
 void NodeMeter::JudgeStrain() {
   using Strain = NodeLoad::Strain;
-  high_ticks_ = cpu_ >= kCpuBusy ? high_ticks_ + 1 : 0;
+  high_ticks_ = cpu_ >= (waiting_ >= kWaitingShare ? kCpuCrowded : kCpuBusy) ? high_ticks_ + 1 : 0;
   low_ticks_ = cpu_ < kCpuRelieved ? low_ticks_ + 1 : 0;
   if (high_ticks_ >= kBusyTicks) {
     if (strain_ == Strain::kRoom) {

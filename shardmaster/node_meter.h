@@ -27,8 +27,9 @@ class NodeMeter {
 
   // Adds one gateway's counts to the current tick.
   void Add(const txn::ShardUses& uses);
-  // Ends the tick. `cpu` and `spare` are the shares of NodeLoad during it.
-  void EndTick(double cpu, double spare);
+  // Ends the tick. `cpu` and `spare` are the shares of NodeLoad during it. `waited` is how long a
+  // task that was due at its end had to wait for the node's loops.
+  void EndTick(double cpu, double spare, runtime::Duration waited = {});
 
   NodeLoad Load() const;
   // Whether the use of some shard is well above its average of the last minute.
@@ -57,8 +58,9 @@ class NodeMeter {
 
   double cpu_ = 0;
   double spare_ = 0;
+  double waiting_ = 0;  // The share of the recent ticks that had a long wait.
   NodeLoad::Strain strain_ = NodeLoad::Strain::kRoom;
-  // For how many ticks in a row the node has been above kCpuBusy, or below kCpuRelieved.
+  // For how many ticks in a row the node has had too much load, or been below kCpuRelieved.
   int64_t high_ticks_ = 0;
   int64_t low_ticks_ = 0;
   // The low ticks after which a full node has room, and the tick at which that last happened.

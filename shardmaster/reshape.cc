@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/calls.h"
+#include "runtime/base/status_macros.h"
 
 namespace shardmaster {
 
@@ -32,9 +33,13 @@ Task<absl::Status> Reshape(txn::ShardServer* shards, wire::ChangeRequest request
                                        .at = std::move(*request.mutable_key()),
                                        .undo = request.kind() == wire::ChangeRequest::UNITE});
   }
+  const auto& set = request.within();
+  CO_ASSIGN_OR_RETURN(storage::KeySet within,
+                      storage::KeySet::Decode({set.start(), set.end()}, set.inner()));
   co_return co_await shards->Split(group, {.generation = request.generation(),
                                            .at = std::move(*request.mutable_key()),
-                                           .child = other});
+                                           .child = other,
+                                           .within = std::move(within)});
 }
 
 }  // namespace shardmaster

@@ -25,19 +25,14 @@ void AddFoundingCuts(std::vector<storage::Key>* cuts) {
   }
 }
 
-// Adjusts the split keys so that no split separates a row from its interleaved children.
+// Adjusts the middle so that no split separates a row from its interleaved children.
 void CutBetweenFamilies(const RangeWishes& ranges, Picture::Shard* shard) {
   ShardLoad& load = shard->load;
-  for (storage::Key& cut : load.eighths) cut = ranges.family_start(cut);
-  for (storage::Key* const cut : {&load.middle, &load.half}) {
-    if (cut->empty()) continue;
-    *cut = ranges.family_start(*cut);
-    const bool is_middle = cut == &load.middle;
-    if (is_middle ? shard->keys.DividedAt(*cut).has_value() : *cut > shard->keys.span().start)
-      continue;
-    cut->clear();
-    load.why_whole = "one row and its interleaved children make up half of it";
-  }
+  if (load.middle.empty()) return;
+  load.middle = ranges.family_start(load.middle);
+  if (shard->keys.DividedAt(load.middle)) return;
+  load.middle.clear();
+  load.why_whole = "one row and its interleaved children make up half of it";
 }
 
 // A split among the rows of a dropped table would be merged away again.
@@ -119,6 +114,10 @@ void AddWants(const wire::ShardWishes& wishes, RangeWishes ranges, runtime::Time
   for (const auto& move : wishes.moves()) {
     picture->moves.push_back({GroupId(move.group()), NodeId(move.from()), NodeId(move.to())});
   }
+  const auto has_samples = [](const Picture::Shard& shard) { return !shard.load.samples.empty(); };
+  if (std::ranges::any_of(picture->shards, has_samples)) picture->used = ranges.used;
+  std::ranges::sort(picture->used, {}, &storage::KeyRange::start);
+  picture->family_start = ranges.family_start;
   const KeysInUse used(std::move(ranges.used));
   for (Picture::Shard& shard : picture->shards) {
     CutBetweenFamilies(ranges, &shard);

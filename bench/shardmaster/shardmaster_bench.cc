@@ -57,12 +57,15 @@ double MillisecondsToDecide(const Picture& picture) {
 double NanosecondsToCount() {
   txn::LoadMeter meter;
   runtime::MonotonicTime now = runtime::MonotonicTime() + std::chrono::seconds(1);
-  const std::string key = "a key that is as long as keys are";
+  const txn::Lock lock{txn::PointRange("a key that is as long as keys are")};
   const double seconds = bench::Seconds([&] {
     for (int i = 0; i < kRequests; ++i) {
       // Simulate 100,000 requests per second.
-      if (i % 100'000 == 0) meter.Look(now = now + std::chrono::seconds(1));
-      meter.Count(key);
+      if (i % 100'000 == 0) {
+        meter.Look(now = now + std::chrono::seconds(1));
+        meter.AskForSamples(now);
+      }
+      meter.Count({.begun = {}, .gateway = {}, .sequence = static_cast<uint64_t>(i)}, {&lock, 1});
       asm volatile("" : : "r"(&meter) : "memory");
     }
   });

@@ -14,6 +14,7 @@
 #include "shardmaster/kernel/members.h"
 #include "shardmaster/kernel/relief.h"
 #include "shardmaster/kernel/sizes.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
 
@@ -94,10 +95,12 @@ std::vector<Order> Decide(const Picture& picture) {
   // Merges come before repairs: a shard that is moving to another's nodes would appear to
   // have a surplus replica.
   round.ForEachIdle(MergeWithNext);
+  round.ForAll(UndoSplits);
   round.ForAll(JoinTeams);
   round.ForEachIdle(InSmallCopies<RepairMembers>);
   round.ForEachIdle(SplitShard);
   round.ForEachIdle(PlaceLead);
+  round.ForEachIdle(PlacePart);
   round.ForAll(LevelLoops);
   round.ForEachIdle(FollowClients);
   round.ForAll(GatherTeams);

@@ -11,6 +11,7 @@
 // Sizes:       split large shards; merge small, idle neighbours.
 // Leaders:     bring leaders to their clients and to each other; spread and split those of a busy
 //              node; balance the idle ones by number.
+// Parts:       finish a split for load, or undo it, as the picture says (splits/trials.h).
 // Replicas:    bring replicas to their clients; balance the others by load.
 //
 // A step must gain more than a margin, so the orders stop under a steady load.

@@ -32,6 +32,7 @@ class Joiner {
   }
 
   void Join(Team team);
+  void Rejoin(size_t taker, size_t giver, const std::string& why);
   std::vector<Order> TakeOrders() { return std::move(orders_); }
 
  private:
@@ -49,7 +50,7 @@ class Joiner {
   // Removes the shards that should stay apart. Returns the one that takes the others, if any.
   std::optional<size_t> Choose(Team* team) const;
   void FreeTablesOfFirstShard(size_t first);
-  std::optional<Order> Step(size_t taker, size_t giver);
+  void Step(size_t taker, size_t giver, const std::string& why, std::string why_merged);
 
   Ledger& ledger_;
   const Picture& picture_;
@@ -69,8 +70,17 @@ uint64_t Joiner::BytesOf(const Team& team) const {
 }
 
 bool Joiner::FitsOneShard(const Team& team) const {
+  // The parts of a split into sets have many ranges, but their union has few.
+  std::vector<storage::KeyRange> all;
   size_t ranges = 0;
-  for (const size_t shard : team) ranges += ledger_.shard(shard).keys.size();
+  for (const size_t shard : team) {
+    const storage::KeySet& keys = ledger_.shard(shard).keys;
+    all.insert(all.end(), keys.begin(), keys.end());
+    for (const storage::KeyRange& range : keys) ranges += keys.UnitedAt(range.start) ? 1 : 0;
+  }
+  std::ranges::sort(all, {}, &storage::KeyRange::start);
+  for (size_t i = 0; i < all.size(); ++i)
+    ranges += i == 0 || all[i - 1].end != all[i].start ? 1 : 0;
   return ranges <= kShardRangesMax / 2 &&
          BytesOf(team) <= kFullRangesMax / 2 * picture_.rules.bytes_max;
 }
@@ -154,27 +164,29 @@ void Joiner::FreeTablesOfFirstShard(size_t first) {
                      .reason = "it commits with other shards, which only its tables can join"});
 }
 
-std::optional<Order> Joiner::Step(size_t taker, size_t giver) {
+void Joiner::Step(size_t taker, size_t giver, const std::string& why, std::string why_merged) {
   const Picture::Shard& left = ledger_.shard(taker);
   const Picture::Shard& right = ledger_.shard(giver);
-  const std::string why = absl::StrCat("it commits together with shard ", left.group.value());
   const Roles roles = RolesOf(left.configuration);
   if (roles != RolesOf(right.configuration) || !ledger_.IsSettled(giver)) {
-    return KeepCopySmall(ledger_, giver, StepTowards(&ledger_, giver, roles, why));
+    std::optional<Order> order =
+        KeepCopySmall(ledger_, giver, StepTowards(&ledger_, giver, roles, why));
+    if (order) orders_.push_back(*std::move(order));
+    return;
   }
-  if (ledger_.busy(taker) || right.scattered || !left.load.sized || !right.load.sized)
-    return std::nullopt;
+  if (ledger_.busy(taker) || right.scattered || !left.load.sized || !right.load.sized) return;
   ledger_.SetBusy(giver);
   // A merge first copies the giver's rows to the taker's loop.
-  if (right.loop != left.loop && ledger_.IsLarge(giver)) return PartBeforeMove(ledger_, giver, why);
+  if (right.loop != left.loop && ledger_.IsLarge(giver)) {
+    orders_.push_back(PartBeforeMove(ledger_, giver, why));
+    return;
+  }
   ledger_.SetBusy(taker);
-  return Order{.kind = Order::Kind::kMerge,
-               .group = left.group,
-               .other = right.group,
-               .other_generation = right.generation,
-               .reason = absl::StrCat("they commit together: shard ", right.group.value(), " had ",
-                                      std::lround(ledger_.demand().Shared(giver)),
-                                      " commits with other shards in the last minute")};
+  orders_.push_back({.kind = Order::Kind::kMerge,
+                     .group = left.group,
+                     .other = right.group,
+                     .other_generation = right.generation,
+                     .reason = std::move(why_merged)});
 }
 
 void Joiner::Join(Team team) {
@@ -199,11 +211,37 @@ void Joiner::Join(Team team) {
   if (!IsReady(*taker) || !Lasts(*taker)) return;
   for (const size_t giver : team) {
     if (giver == *taker || !Lasts(giver)) continue;
-    if (std::optional<Order> order = Step(*taker, giver)) orders_.push_back(*std::move(order));
+    const std::string why =
+        absl::StrCat("it commits together with shard ", ledger_.shard(*taker).group.value());
+    Step(*taker, giver, why,
+         absl::StrCat("they commit together: shard ", ledger_.shard(giver).group.value(), " had ",
+                      std::lround(ledger_.demand().Shared(giver)),
+                      " commits with other shards in the last minute"));
   }
 }
 
+void Joiner::Rejoin(size_t taker, size_t giver, const std::string& why) {
+  ledger_.SetJoining(giver);
+  if (giver == taker || ledger_.busy(giver) || !ledger_.shard(giver).absent.empty()) return;
+  if (IsReady(taker)) Step(taker, giver, why, why);
+}
+
 }  // namespace
+
+std::vector<Order> UndoSplits(Ledger* ledger) {
+  const Picture& picture = ledger->picture();
+  if (!picture.range_sets || !picture.merges) return {};
+  std::optional<Joiner> joiner;
+  std::map<storage::GroupId, size_t> indexes;  // A taker comes before its givers.
+  for (size_t shard = 0; shard < picture.shards.size(); ++shard) {
+    const std::optional<Picture::Rejoin>& rejoins = picture.shards[shard].rejoins;
+    if (!rejoins) continue;
+    indexes[picture.shards[shard].group] = shard;
+    if (!joiner) joiner.emplace(ledger);
+    joiner->Rejoin(indexes.at(rejoins->taker), shard, rejoins->why);
+  }
+  return joiner ? joiner->TakeOrders() : std::vector<Order>();
+}
 
 std::vector<Order> JoinTeams(Ledger* ledger) {
   const Picture& picture = ledger->picture();

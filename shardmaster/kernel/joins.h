@@ -14,6 +14,8 @@ namespace shardmaster {
 
 // Returns the next steps for all teams, and marks the shards that are to be joined.
 std::vector<Order> JoinTeams(Ledger* ledger);
+// The same for the parts of splits that did not pay (splits/trials.h). They join under any load.
+std::vector<Order> UndoSplits(Ledger* ledger);
 
 }  // namespace shardmaster
 

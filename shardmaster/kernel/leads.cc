@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "shardmaster/kernel/members.h"
 
 namespace shardmaster {
 
@@ -26,6 +27,20 @@ constexpr double kLastingSeconds = 2;
 // Margins for balancing idle leaders, like those for replicas (members.cc).
 constexpr double kLeadMarginMin = 0.5;
 constexpr double kLeadMarginShare = 0.05;
+
+// A copy is costly. So a replica follows its clients only if one node has had this share of the
+// transactions, at this rate a minute, for this many seconds.
+constexpr double kCopyShare = 0.75;
+constexpr double kCopyMinuteMin = 300;
+constexpr double kCopySeconds = 30;
+// It brings that node to at most this multiple of the mean weight.
+constexpr double kCopyWeightMax = 2;
+
+bool HasWitnessIn(const Ledger& ledger, size_t shard, size_t zone) {
+  return std::ranges::any_of(ledger.seats(shard), [&](const Seat& seat) {
+    return !seat.member->has_rows() && ledger.node(seat.node).zone == zone;
+  });
+}
 
 bool CanTakeOver(const Ledger& ledger, size_t shard, const Seat& seat) {
   const Ledger::Node& node = ledger.node(seat.node);
@@ -106,6 +121,16 @@ bool MayLead(const Ledger& ledger, size_t shard, const Seat& seat) {
          ledger.LeaderRank(shard, seat.node) <= ledger.LeaderRank(shard, ledger.leader(shard));
 }
 
+bool MayLeadAt(const Ledger& ledger, size_t shard, size_t node) {
+  const absl::Span<const Seat> seats = ledger.seats(shard);
+  const auto* const seat = std::ranges::find(seats, node, &Seat::node);
+  if (seat != seats.end()) return MayLead(ledger, shard, *seat);
+  const Ledger::Node& at = ledger.node(node);
+  return at.takes() && at.can_lead && !HasWitnessIn(ledger, shard, at.zone) &&
+         ledger.wants(shard).Find(paxos::MemberRole::kFull, at.zone) != nullptr &&
+         ledger.LeaderRank(shard, node) <= ledger.LeaderRank(shard, ledger.leader(shard));
+}
+
 Order HandOver(Ledger* ledger, size_t shard, const Seat& to, std::string reason) {
   ledger->SetBusy(shard);
   ledger->MoveLead(shard, to.node);
@@ -166,6 +191,31 @@ std::optional<Order> FollowClients(Ledger* ledger, size_t shard) {
                                std::lround(ledger->demand().Total(shard).recent),
                                " recent transactions, they ran ", from(best->member->node), " and ",
                                from(ledger->shard(shard).leader)));
+}
+
+std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
+  const Demand& demand = ledger->demand();
+  const Picture::Shard& used = ledger->shard(shard);
+  const Demand::Use total = demand.Total(shard);
+  if (!demand.complete() || used.held || !used.load.settled || total.minute < kCopyMinuteMin)
+    return std::nullopt;
+  for (size_t index = 0; index < ledger->nodes(); ++index) {
+    const Ledger::Node& node = ledger->node(index);
+    const Demand::Use use = demand.From(shard, node.id);
+    if (use.minute < kCopyShare * total.minute || use.recent <= kCopyShare * total.recent ||
+        use.seconds < kCopySeconds || used.configuration.FindNode(node.id) != nullptr ||
+        !node.has_room() || !MayLeadAt(*ledger, shard, index) ||
+        ledger->LeaderRank(shard, index) > 0) {
+      continue;
+    }
+    const Ledger::Quota& quota = *ledger->wants(shard).Find(paxos::MemberRole::kFull, node.zone);
+    if (node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * quota.mean_replicas) continue;
+    return CopyTo(
+        ledger, shard, index,
+        absl::StrCat("the clients of node ", node.id.value(), " run ",
+                     std::lround(100 * use.minute / total.minute), " % of its transactions"));
+  }
+  return std::nullopt;
 }
 
 std::vector<Order> GatherTeams(Ledger* ledger) {

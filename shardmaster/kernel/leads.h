@@ -22,8 +22,14 @@ std::vector<Order> GatherTeams(Ledger* ledger);
 // Moves the leader of an idle shard to a node that leads fewer shards.
 std::optional<Order> LevelLead(Ledger* ledger, size_t shard);
 
+// Adds a replica on the node that has run nearly all of the shard's transactions for a while, so
+// that the leader can follow.
+std::optional<Order> CopyToClients(Ledger* ledger, size_t shard);
+
 // Whether the member could take over now, without taking the leader to a worse zone or region.
 bool MayLead(const Ledger& ledger, size_t shard, const Ledger::Seat& seat);
+// The same for a node, which may first need a replica.
+bool MayLeadAt(const Ledger& ledger, size_t shard, size_t node);
 // Enters a hand-over in the ledger, and returns its order.
 Order HandOver(Ledger* ledger, size_t shard, const Ledger::Seat& to, std::string reason);
 

@@ -238,6 +238,8 @@ bool Ledger::IsSettled(size_t shard) const {
 }
 
 double Ledger::Weight(size_t shard, MemberRole role) const {
+  // Its rows, if it has any, are garbage.
+  if (picture_.shards[shard].unused) return 0;
   const ShardLoad& load = picture_.shards[shard].load;
   return role == MemberRole::kWitness ? ReplicaWeight({.writes = load.writes})
                                       : ReplicaWeight(load);

@@ -118,6 +118,10 @@ class Ledger {
   // A shard that is about to be joined with its team is not moved for the sake of balance.
   bool joining(size_t shard) const { return joining_[shard]; }
   void SetJoining(size_t shard) { joining_[shard] = true; }
+  // Whether the shard is a part of a split that is to be led by this node.
+  bool IsHome(size_t index, runtime::NodeId node) const {
+    return shard(index).parts.size() == 1 && shard(index).parts.front().node == node;
+  }
   // Whether the shard has several ranges, and more bytes than one may have.
   bool IsLarge(size_t index) const {
     return shard(index).keys.size() > 1 && shard(index).load.bytes > wants(index).rules->bytes_max;

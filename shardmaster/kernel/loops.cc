@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/sizes.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
 namespace {
@@ -125,12 +126,14 @@ std::optional<Order> LoopScales::Relieve(size_t shard) const {
     return PartBeforeMove(ledger_, shard, order.reason);
   }
   const bool hot = it.load.requests > ledger_.picture().requests_max && !has_room;
-  if (!hot || there > kLoopWeightMin * here || !Cuts(it.keys.span(), it.load.half))
-    return std::nullopt;
-  order.kind = Order::Kind::kSplit;
-  order.at = it.load.half;
-  absl::StrAppend(&order.reason, "; one half can then change its loop");
-  return order;
+  if (!hot) return std::nullopt;
+  Homes homes;
+  for (int other = 0; other < std::ssize(weights_[ledger_.leader(shard)]); ++other) {
+    if (WeightOfLoop(shard, other) <= kLoopWeightMin * here)
+      homes.others.push_back({it.leader, other});
+  }
+  homes.spare = static_cast<double>(homes.others.size());
+  return SplitForLoad(ledger_, shard, std::move(homes), order.reason);
 }
 
 }  // namespace
@@ -145,11 +148,14 @@ std::vector<Order> LevelLoops(Ledger* ledger) {
   };
   const std::vector<Picture::Shard>& shards = ledger->picture().shards;
   for (size_t shard = 0; shard < shards.size(); ++shard) {
-    if (!shards[shard].scattered || scales.MustWait(shard)) continue;
+    const Picture::Shard& it = shards[shard];
+    const int loop = it.parts.size() == 1 && !it.scattered ? it.parts.front().loop : it.loop;
+    if ((!it.scattered && loop == it.loop) || scales.MustWait(shard)) continue;
     give(shard, {.kind = Order::Kind::kChangeLoop,
-                 .group = shards[shard].group,
-                 .loop = shards[shard].loop,
-                 .reason = "not all of its replicas are on that loop"});
+                 .group = it.group,
+                 .loop = loop,
+                 .reason = it.scattered ? "not all of its replicas are on that loop"
+                                        : "it is the part of a busy shard that goes there"});
   }
   std::vector<std::pair<double, size_t>> heaviest;
   for (size_t shard = 0; shard < shards.size(); ++shard) {

@@ -20,14 +20,6 @@ namespace {
 constexpr double kMarginMin = 1;
 constexpr double kMarginShare = 0.05;
 
-// A copy is costly. So a replica follows its clients only if one node has had this share of the
-// transactions, at this rate a minute, for this many seconds.
-constexpr double kCopyShare = 0.75;
-constexpr double kCopyMinuteMin = 300;
-constexpr double kCopySeconds = 30;
-// It brings that node to at most this multiple of the mean weight.
-constexpr double kCopyWeightMax = 2;
-
 Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& seat,
            std::string reason) {
   return {.kind = kind,
@@ -190,8 +182,8 @@ const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = n
     return std::tuple(is_among, seat.member->paired, !seat.copying, MayGo(ledger, shard, seat),
                       seat.gone, leaving, !seat.member->has_rows(),
                       leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
-                      !ledger.demand().IsMainClient(shard, node.id), node.replicas,
-                      node.id != ledger.shard(shard).leader, node.id);
+                      !ledger.IsHome(shard, node.id), !ledger.demand().IsMainClient(shard, node.id),
+                      node.replicas, node.id != ledger.shard(shard).leader, node.id);
   };
   const absl::Span<const Seat> seats = ledger.seats(shard);
   return *std::ranges::max_element(seats, {}, rank);
@@ -345,16 +337,15 @@ std::optional<Order> RemoveIrreplaceable(Ledger* ledger, size_t shard) {
                 WhyLeaving(*ledger, shard, *gone) + ", and no node can take its place");
 }
 
-bool HasWitnessIn(const Ledger& ledger, size_t shard, size_t zone) {
-  return std::ranges::any_of(ledger.seats(shard), [&](const Seat& seat) {
-    return !seat.member->has_rows() && ledger.node(seat.node).zone == zone;
-  });
-}
-
 // Whether a member may move by choice. Its old replica must then be removable.
 bool MayMoveFreely(const Ledger& ledger, size_t shard) {
   return !IsFull(ledger, shard) && std::ranges::none_of(ledger.seats(shard), &Seat::copying) &&
          (!ledger.wants(shard).rules->placement || ledger.IsSettled(shard));
+}
+
+bool IsNeededThere(const Ledger& ledger, size_t shard, const Seat& seat) {
+  const NodeId node = seat.member->node;
+  return ledger.IsHome(shard, node) || ledger.demand().IsMainClient(shard, node);
 }
 
 // Returns the best node to move a member to, if the move would spread the votes or ease its node.
@@ -371,7 +362,7 @@ std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Sea
   const double margin = std::max(
       {kMarginMin, kMarginShare * seat.quota->mean_replicas, ledger.IsLarge(shard) ? weight : 0});
   const double most = node.replicas - weight - margin;
-  const bool may_ease = ledger.shard(shard).load.settled && !ledger.joining(shard);
+  const bool may_ease = weight > 0 && ledger.shard(shard).load.settled && !ledger.joining(shard);
   std::optional<Spot> best;
   for (size_t zone = 0; zone < ledger.zones(); ++zone) {
     if (!seat.quota->zones[zone]) continue;
@@ -519,40 +510,15 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& targ
   return old == nullptr ? std::nullopt : Remove(ledger, shard, *old, reason);
 }
 
-std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
-  const Demand& demand = ledger->demand();
-  const Picture::Shard& used = ledger->shard(shard);
-  const Ledger::Wants& wants = ledger->wants(shard);
-  const Demand::Use total = demand.Total(shard);
-  if (!demand.complete() || used.held || !used.load.settled || total.minute < kCopyMinuteMin ||
-      !MayMoveFreely(*ledger, shard) || !ledger->MayCopy(shard)) {
-    return std::nullopt;
-  }
-  for (size_t index = 0; index < ledger->nodes(); ++index) {
-    const Ledger::Node& node = ledger->node(index);
-    const Demand::Use use = demand.From(shard, node.id);
-    if (use.minute < kCopyShare * total.minute || use.recent <= kCopyShare * total.recent ||
-        use.seconds < kCopySeconds || used.configuration.FindNode(node.id) != nullptr) {
-      continue;
-    }
-    const Quota* const quota = wants.Find(MemberRole::kFull, node.zone);
-    if (!node.takes() || !node.can_lead || !node.has_room() || quota == nullptr ||
-        ledger->LeaderRank(shard, index) > 0 || HasWitnessIn(*ledger, shard, node.zone) ||
-        node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * quota->mean_replicas) {
-      continue;
-    }
-    ledger->SetBusy(shard);
-    return Add(
-        ledger, shard, index, MemberRole::kFull,
-        absl::StrCat("the clients of node ", node.id.value(), " run ",
-                     std::lround(100 * use.minute / total.minute), " % of its transactions"));
-  }
-  return std::nullopt;
+std::optional<Order> CopyTo(Ledger* ledger, size_t shard, size_t node, std::string reason) {
+  if (!MayMoveFreely(*ledger, shard) || !ledger->MayCopy(shard, node)) return std::nullopt;
+  ledger->SetBusy(shard);
+  return Add(ledger, shard, node, MemberRole::kFull, std::move(reason));
 }
 
 bool HasBetterSpot(const Ledger& ledger, size_t shard) {
   return std::ranges::any_of(ledger.seats(shard), [&](const Seat& seat) {
-    return seat.quota != nullptr && !ledger.demand().IsMainClient(shard, seat.member->node) &&
+    return seat.quota != nullptr && !IsNeededThere(ledger, shard, seat) &&
            FindBetterSpot(ledger, shard, seat);
   });
 }
@@ -566,7 +532,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   std::optional<Spot> best;
   const Seat* from = nullptr;
   for (const Seat& seat : ledger->seats(shard)) {
-    if (seat.quota == nullptr || ledger->demand().IsMainClient(shard, seat.member->node)) continue;
+    if (seat.quota == nullptr || IsNeededThere(*ledger, shard, seat)) continue;
     const std::optional<Spot> spot = FindBetterSpot(*ledger, shard, seat);
     if (!spot || (best && !(*spot < *best))) continue;
     best = spot;

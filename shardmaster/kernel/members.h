@@ -33,9 +33,9 @@ Roles RolesOf(const paxos::Configuration& configuration);
 std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& target,
                                  const std::string& reason);
 
-// Adds a replica on the node that has run nearly all of the shard's transactions for a while, so
-// that the leader can follow. RepairMembers() later removes the surplus one.
-std::optional<Order> CopyToClients(Ledger* ledger, size_t shard);
+// Adds a voter on a node that has no member, unless the copy must wait. RepairMembers() later
+// removes the surplus one.
+std::optional<Order> CopyTo(Ledger* ledger, size_t shard, size_t node, std::string reason);
 
 // Adds a voter or witness on a less loaded node, or in a region or zone where the shard has fewer.
 // RepairMembers() later removes the surplus one. Returns nullopt if the gain would be within the

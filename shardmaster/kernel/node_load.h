@@ -9,9 +9,11 @@
 
 namespace shardmaster {
 
-// Shares of a node's CPU. A node is busy above the first, and has room again below the last. It
-// never gives away leaders to below the second, so that does not make room for their return.
+// Shares of a node's CPU. A node is busy above the first, or above the second if its requests wait.
+// It has room again below the last. It never gives away leaders to below the third, so that does
+// not make room for their return.
 inline constexpr double kCpuBusy = 0.85;
+inline constexpr double kCpuCrowded = 0.7;
 inline constexpr double kCpuKept = 0.6;
 inline constexpr double kCpuRelieved = 0.5;
 

@@ -32,7 +32,11 @@ const char* KindName(Order::Kind kind) {
 }
 
 std::string ToText(const Order& order, absl::string_view at) {
-  const std::string text = absl::StrCat("shard ", order.group.value(), ": ", KindName(order.kind));
+  std::string text = absl::StrCat("shard ", order.group.value(), ": ", KindName(order.kind));
+  if (order.within != storage::KeySet()) {
+    absl::StrAppend(&text, " off ", order.within.size(),
+                    order.within.size() == 1 ? " range" : " ranges");
+  }
   switch (order.kind) {
     case Order::Kind::kAddLearner:
     case Order::Kind::kPromote:

@@ -5,13 +5,15 @@
 #include <cstdint>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/configuration.h"
 #include "runtime/base/strong_id.h"
+#include "shardmaster/kernel/splits/part.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace shardmaster {
 
@@ -34,6 +36,7 @@ struct Order {
   runtime::NodeId node = {};
   paxos::ReplicaId replica = {};  // For kPromote, kRemove and kLead.
   storage::Key at = {};           // For kSplit, kDivide and kUnite: the boundary.
+  storage::KeySet within = {};    // For kSplit: the new shard gets only keys of this set.
   storage::GroupId other = {};    // For kMerge: the shard that `group` absorbs.
   uint64_t other_generation = 0;
   int loop = 0;  // For kChangeLoop.
@@ -42,6 +45,8 @@ struct Order {
   paxos::MemberRole role = paxos::MemberRole::kFull;
   // For kPromote: the voter that the learner is paired with, if any (PX-RECONFIG).
   paxos::ReplicaId replaced = {};
+  // For the first step of a split for load: all of its parts.
+  std::vector<Part> parts = {};
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "shardmaster/kernel/named_placement.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"
+#include "shardmaster/kernel/splits/part.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 
@@ -57,6 +59,10 @@ struct Picture {
     int loops = 1;  // Its event loops for shards.
     std::string region = {};
   };
+  struct Rejoin {
+    storage::GroupId taker;
+    std::string why;
+  };
   struct Shard {
     storage::GroupId group;
     storage::KeySet keys = {};
@@ -74,13 +80,18 @@ struct Picture {
     std::vector<runtime::NodeId> filling = {};
     // None of its keys is in use.
     bool unused = false;
-    // An operator has just moved its leader or a replica, so its load does not move it.
+    // Its load does not move it: an operator has just done so, or its split is on trial.
     bool held = false;
     // The shard loop of its replicas. If it is `scattered`, some of them have yet to go there.
     int loop = 0;
     bool scattered = false;
     // It has rows of a table that a user has split, or that has shards of its own.
     bool by_hand = false;
+    // SplitTrials sets these. The shard has these parts of a split that is on trial. Or its split
+    // is being undone, or has been undone lately.
+    std::vector<Part> parts = {};
+    std::optional<Rejoin> rejoins = {};
+    bool stays_whole = false;
   };
   // A key range with its own rules, which therefore gets its own shards.
   struct Place {
@@ -111,6 +122,9 @@ struct Picture {
   std::vector<storage::Key> obsolete_cuts = {};
   // Where the system's rows end, if the first shard also has tables. Otherwise it is empty.
   storage::Key system_end = {};
+  // As in RangeWishes. `used` is sorted, and may be empty if no shard has samples.
+  std::vector<storage::KeyRange> used = {};
+  std::function<storage::Key(const storage::Key&)> family_start = std::identity();
 
   // Limits for each node (SH-PACE): the copies that it sends at a time, those that it receives,
   // and the leaders that it hands over in a round.
@@ -122,6 +136,8 @@ struct Picture {
   bool merges = true;
   // Whether the cluster's level allows a shard to have several ranges (SH-RANGES).
   bool range_sets = false;
+  // Whether it allows a split into two sets of ranges (SH-SPLIT).
+  bool splits_into_sets = false;
   // The rate (requests per second) of a hot shard. Lower limits for splits and merges are
   // fractions of it.
   double requests_max = 5000;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/ledger.h"
+#include "shardmaster/kernel/relief.h"
 #include "shardmaster/kernel/sizes.h"
 
 namespace shardmaster {
@@ -94,12 +95,21 @@ std::vector<Placement> ListPlacements(const Picture& picture) {
   std::vector<Placement> placements;
   for (size_t shard = 0; shard < picture.shards.size(); ++shard) {
     const Rules& rules = *ledger.wants(shard).rules;
-    placements.push_back({.group = picture.shards[shard].group,
-                          .rules = rules,
-                          .unmet = FindUnmet(ledger, shard),
-                          .whole = WhyNotSplit(picture, rules, picture.shards[shard].load)});
+    placements.push_back(
+        {.group = picture.shards[shard].group, .rules = rules, .unmet = FindUnmet(ledger, shard)});
   }
   return placements;
+}
+
+std::map<storage::GroupId, std::string> ExplainWholeShards(const Picture& picture) {
+  const Ledger ledger(&picture);
+  std::map<storage::GroupId, std::string> reasons;
+  for (size_t shard = 0; shard < picture.shards.size(); ++shard) {
+    std::string why = WhyNotHalved(*ledger.wants(shard).rules, picture.shards[shard].load);
+    if (why.empty()) why = WhyNotRelieved(ledger, shard);
+    if (!why.empty()) reasons[picture.shards[shard].group] = std::move(why);
+  }
+  return reasons;
 }
 
 std::map<std::string, Progress> ListProgress(const Picture& picture) {

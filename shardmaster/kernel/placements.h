@@ -16,12 +16,14 @@ struct Placement {
   Rules rules;
   // Why the rules are not met. Empty if they are.
   std::string unmet = {};
-  // Why a shard that is too large or too busy cannot be split. Otherwise empty.
-  std::string whole = {};
 };
 
 // Returns one entry per shard, in the picture's order.
 std::vector<Placement> ListPlacements(const Picture& picture);
+
+// Says for each shard that is too large or too busy why it is not split. A sentence may contain
+// keys, as txn::PrintKeys() writes them.
+std::map<storage::GroupId, std::string> ExplainWholeShards(const Picture& picture);
 
 // How far the shards of a named placement have come.
 struct Progress {

@@ -4,13 +4,14 @@
 #include <cmath>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/leads.h"
-#include "shardmaster/kernel/sizes.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
 
@@ -22,14 +23,15 @@ constexpr double kSpareKept = 0.25;
 constexpr double kReliefMin = 0.05;
 // A leader is not worth moving if it costs less than this fraction of its node's average leader.
 constexpr double kLightShare = 0.1;
-// A shard is split only if its request rate reaches this fraction of requests_max.
-constexpr double kSplitShare = 0.05;
-// A split chooses its key among this number of equally loaded parts.
-constexpr size_t kParts = 8;
-// The new shard gets this fraction of what could move, so that it still fits after some noise.
-constexpr double kPartShare = 0.8;
+// A part goes only to a node that uses this much less of its CPU.
+constexpr double kIdlerBy = 0.15;
+// A node whose own clients use the shard keeps up to this share of it.
+constexpr double kShareKeptMax = 0.7;
 // Steps of relief are ten seconds apart, so each may be this many times as large as other rounds.
 constexpr size_t kLeadsFactor = 4;
+
+// The nodes that are to lead a part of a split that is on trial. Their load is not known yet.
+using Promised = std::set<runtime::NodeId>;
 
 // The member that has most CPU to spare, and the share of a node's CPU that may move to it.
 struct Outlet {
@@ -47,41 +49,63 @@ Outlet FindOutlet(const Ledger& ledger, size_t shard) {
   return best;
 }
 
-// Whether a node without a replica of the shard could take load.
-bool HasRoomElsewhere(const Ledger& ledger, size_t shard) {
+// Returns the nodes with room for a part of the shard, first those whose clients use it most. Nodes
+// in other regions count only if they have clients of the shard, or if there are no others.
+std::vector<size_t> FindRoom(const Ledger& ledger, size_t shard, const Promised& promised) {
+  const Ledger::Node& from = ledger.node(ledger.leader(shard));
+  const auto use = [&](size_t node) {
+    return ledger.demand().From(shard, ledger.node(node).id).recent;
+  };
+  std::vector<size_t> nodes;
   for (size_t index = 0; index < ledger.nodes(); ++index) {
     const Ledger::Node& node = ledger.node(index);
-    if (node.takes() && node.spare >= kSpareKept + kReliefMin &&
-        ledger.wants(shard).Find(paxos::MemberRole::kFull, node.zone) != nullptr &&
-        ledger.shard(shard).configuration.FindNode(node.id) == nullptr) {
-      return true;
+    if (node.spare >= kSpareKept && node.cpu <= from.cpu - kIdlerBy &&
+        !promised.contains(node.id) && MayLeadAt(ledger, shard, index)) {
+      nodes.push_back(index);
     }
   }
-  return false;
+  const auto is_far = [&](size_t node) {
+    return ledger.zone(ledger.node(node).zone).region != ledger.zone(from.zone).region &&
+           use(node) < kEvidenceMin;
+  };
+  if (!std::ranges::all_of(nodes, is_far)) std::erase_if(nodes, is_far);
+  std::ranges::sort(nodes, {}, [&](size_t node) {
+    return std::tuple(-use(node), -ledger.node(node).spare, node);
+  });
+  return nodes;
 }
 
-std::optional<Order> SplitToRelieve(Ledger* ledger, size_t shard, const std::string& busy) {
-  const Picture::Shard& whole = ledger->shard(shard);
-  const ShardLoad& load = whole.load;
-  const double hot = ledger->picture().requests_max;
-  if (load.requests < kSplitShare * hot || load.eighths.size() != kParts - 1) return std::nullopt;
-  size_t parts = kParts / 2;
-  if (const double share = FindOutlet(*ledger, shard).share; share >= kReliefMin) {
-    const double fitting = kPartShare * share / ledger->LeadCost(shard) * kParts;
-    parts = static_cast<size_t>(std::clamp<double>(fitting, 1, static_cast<double>(parts)));
-  } else if (load.requests <= hot || !HasRoomElsewhere(*ledger, shard)) {
-    // Otherwise the halves of a hot shard give the balancing of replicas something to move.
-    return std::nullopt;
+// The CPU time that all nodes spend on the shard, in nodes.
+double CostEverywhere(const Ledger& ledger, size_t shard) {
+  double cpu = 0;
+  for (size_t node = 0; node < ledger.nodes(); ++node) cpu += ledger.node(node).cpu;
+  double requests = 1;
+  for (const Picture::Shard& one : ledger.picture().shards) requests += one.load.requests;
+  return std::max(cpu * ledger.shard(shard).load.requests / requests, kReliefMin);
+}
+
+// `rivals` is the number of busy nodes that have yet to get their share of the room, with this one.
+Homes FindHomes(const Ledger& ledger, size_t shard, const Promised& promised, size_t rivals) {
+  std::vector<size_t> nodes = FindRoom(ledger, shard, promised);
+  const double cost = ledger.LeadCost(shard);
+  const auto worth = static_cast<size_t>(std::max(cost / kReliefMin - 1, 0.0));
+  nodes.resize(std::min((nodes.size() + rivals - 1) / rivals, worth));
+  Homes homes;
+  for (const size_t node : nodes) {
+    homes.others.push_back({ledger.node(node).id, ledger.shard(shard).loop});
+    homes.spare += ledger.node(node).spare;
   }
-  const storage::Key& at = load.eighths[kParts - 1 - parts];
-  if (!Cuts(whole.keys.span(), at)) return std::nullopt;
-  ledger->SetBusy(shard);
-  return Order{.kind = Order::Kind::kSplit,
-               .group = whole.group,
-               .at = at,
-               .reason = absl::StrCat(busy, ", and this shard has ", std::lround(load.requests),
-                                      " requests a second; ", parts, " of its ", kParts,
-                                      " parts can then move")};
+  if (nodes.empty()) return homes;
+  homes.spare /= CostEverywhere(ledger, shard);
+  // SH-LEAD: a node that gave away more would attract the parts again.
+  const Ledger::Node& from = ledger.node(ledger.leader(shard));
+  if (ledger.demand().IsMainClient(shard, from.id))
+    homes.share_kept = std::min(1 - (from.cpu - kCpuKept) / cost, kShareKeptMax);
+  return homes;
+}
+
+bool IsWorthASplit(const Ledger& ledger, size_t shard) {
+  return ledger.shard(shard).load.requests >= kSplitShare * ledger.picture().requests_max;
 }
 
 // Sorts the shards by their ties to the node: local clients, and commits with other shards.
@@ -94,7 +118,8 @@ void SortByTies(const Ledger& ledger, runtime::NodeId node, std::vector<size_t>*
   });
 }
 
-void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, std::vector<Order>* orders) {
+void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, size_t rivals,
+             Promised* promised, std::vector<Order>* orders) {
   const Ledger::Node& from = ledger->node(node);
   const std::string busy = absl::StrCat("node ", from.id.value(), " uses ",
                                         std::lround(100 * from.cpu), " % of its CPU");
@@ -114,10 +139,14 @@ void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, std::vecto
   std::ranges::sort(shards, {},
                     [ledger](size_t shard) { return std::pair(-ledger->LeadCost(shard), shard); });
   for (const size_t shard : shards) {
-    if (std::optional<Order> order = SplitToRelieve(ledger, shard, busy)) {
-      orders->push_back(*std::move(order));
-      return;
-    }
+    if (!IsWorthASplit(*ledger, shard) || ledger->shard(shard).load.samples.empty()) continue;
+    std::optional<Order> order =
+        SplitForLoad(*ledger, shard, FindHomes(*ledger, shard, *promised, rivals), busy);
+    if (!order) continue;
+    ledger->SetBusy(shard);
+    for (const Part& part : order->parts) promised->insert(part.node);
+    orders->push_back(*std::move(order));
+    return;
   }
 }
 
@@ -126,7 +155,9 @@ void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, std::vecto
 std::vector<Order> RelieveBusyNodes(Ledger* ledger) {
   std::map<size_t, std::vector<size_t>> led;  // The shards in use, by busy leader.
   std::vector<bool> changing(ledger->nodes());
+  Promised promised;
   for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
+    for (const Part& part : ledger->shard(shard).parts) promised.insert(part.node);
     if (!ledger->demand().InUse(shard)) continue;
     const size_t leader = ledger->leader(shard);
     if (ledger->node(leader).strain == NodeLoad::Strain::kBusy) led[leader].push_back(shard);
@@ -135,10 +166,24 @@ std::vector<Order> RelieveBusyNodes(Ledger* ledger) {
     for (const Ledger::Seat& seat : ledger->seats(shard)) changing[seat.node] = true;
   }
   std::vector<Order> orders;
-  for (auto& [node, shards] : led) {
-    if (!changing[node]) Relieve(ledger, node, std::move(shards), &orders);
+  for (size_t rivals = led.size(); auto& [node, shards] : led) {
+    if (!changing[node]) Relieve(ledger, node, std::move(shards), rivals, &promised, &orders);
+    --rivals;
   }
   return orders;
+}
+
+std::string WhyNotRelieved(const Ledger& ledger, size_t shard) {
+  const ShardLoad& load = ledger.shard(shard).load;
+  // A shard counts as the cause of a busy node from this share of its CPU.
+  constexpr double kCauseShare = 0.5;
+  const bool is_cause = ledger.node(ledger.leader(shard)).strain == NodeLoad::Strain::kBusy &&
+                        ledger.LeadCost(shard) >= kCauseShare && IsWorthASplit(ledger, shard);
+  if (!load.settled || (!is_cause && load.requests <= ledger.picture().requests_max)) return "";
+  Homes homes = FindHomes(ledger, shard, {}, 1);
+  // Without room, say what one more idle node or loop would meet.
+  if (homes.others.empty()) homes = {.others = {{}}, .spare = 1};
+  return WhyNoSplitPays(ledger, shard, std::move(homes));
 }
 
 }  // namespace shardmaster

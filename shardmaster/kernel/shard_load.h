@@ -1,4 +1,4 @@
-// ShardLoad: a shard's load, size and possible split keys, as reported by its leader.
+// ShardLoad: a shard's load and size, as reported by its leader.
 #ifndef SHARDMASTER_KERNEL_SHARD_LOAD_H_
 #define SHARDMASTER_KERNEL_SHARD_LOAD_H_
 
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/key_range.h"
+#include "txn/kernel/load_sample.h"
 
 namespace shardmaster {
 
@@ -21,13 +22,14 @@ struct ShardLoad {
   bool sized = true;
   // The key that roughly halves the bytes of the largest range. Empty if none is known.
   storage::Key middle = {};
-  // The key that roughly halves the requests. If empty, `why_whole` gives the reason.
-  storage::Key half = {};
-  // Seven ascending keys that divide the requests into eighths. Set together with `half`.
-  std::vector<storage::Key> eighths = {};
+  // Why the master has cleared `middle`, if it has.
   std::string why_whole = {};
   // The size of each range, or 0 until all are measured. Empty if the shard has only one.
   std::vector<uint64_t> range_bytes = {};
+  // Requests per second, in the last few seconds.
+  double recent_requests = 0;
+  // Recent transactions, the oldest first. The master asks for them only if it may need a split.
+  std::vector<txn::LoadSample> samples = {};
 
   friend bool operator==(const ShardLoad&, const ShardLoad&) = default;
 };

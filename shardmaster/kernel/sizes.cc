@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/members.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
 
@@ -16,14 +17,10 @@ using storage::KeyRange;
 namespace {
 
 // Neighbours are merged only if their combined request rate is below this fraction of requests_max.
-// It is half of kSplitShare in relief.cc.
+// It is half of kSplitShare.
 constexpr double kIdleShare = 0.025;
 
 std::string Megabytes(uint64_t bytes) { return absl::StrCat((bytes + (1 << 19)) >> 20, " MB"); }
-
-bool IsTooBusy(const Picture& picture, const ShardLoad& load) {
-  return load.settled && load.requests > picture.requests_max;
-}
 
 // Returns the first Place that ends after `key`.
 auto FirstPlaceFrom(const Picture& picture, const Key& key) {
@@ -98,6 +95,16 @@ Key FindMiddleRange(const Picture::Shard& shard) {
   return shard.keys[next].start;
 }
 
+// Splits where the shard's transactions are not cut, if their samples show that, or else at `at`.
+Order SplitForSize(const Ledger& ledger, size_t shard, Key at, std::string reason) {
+  const Picture::Shard& whole = ledger.shard(shard);
+  Order order =
+      SplitNear(ledger, shard, whole.load.middle)
+          .value_or(Order{.kind = Order::Kind::kSplit, .group = whole.group, .at = std::move(at)});
+  order.reason = std::move(reason);
+  return order;
+}
+
 std::string WhyTooLarge(uint64_t bytes, uint64_t limit) {
   return absl::StrCat(Megabytes(bytes), ", and the limit is ", Megabytes(limit));
 }
@@ -124,27 +131,25 @@ std::optional<Order> KeepSizes(const Ledger& ledger, size_t shard) {
   const bool collects =
       MayJoin(ledger.picture(), whole) && (several || ledger.demand().InUse(shard));
   const uint64_t limit = rules.bytes_max * (collects ? kFullRangesMax : 1);
-  Order order{.kind = Order::Kind::kSplit,
-              .group = whole.group,
-              .reason = "it has " + WhyTooLarge(load.bytes, limit)};
-  if (several && load.bytes > limit) {
-    order.at = FindMiddleRange(whole);
-    return order;
-  }
+  std::string reason = "it has " + WhyTooLarge(load.bytes, limit);
+  if (several && load.bytes > limit)
+    return SplitForSize(ledger, shard, FindMiddleRange(whole), std::move(reason));
   const uint64_t largest = LargestRangeBytes(load);
   if (largest <= rules.bytes_max || !whole.keys.DividedAt(load.middle))
     return UniteSmallRanges(whole, rules);
-  order.at = load.middle;
-  if (load.bytes > limit) return order;
-  if (whole.keys.size() < kShardRangesMax) order.kind = Order::Kind::kDivide;
-  order.reason = "a range has " + WhyTooLarge(largest, rules.bytes_max);
-  return order;
+  if (load.bytes <= limit) reason = "a range has " + WhyTooLarge(largest, rules.bytes_max);
+  if (load.bytes > limit || whole.keys.size() >= kShardRangesMax)
+    return SplitForSize(ledger, shard, load.middle, std::move(reason));
+  return Order{.kind = Order::Kind::kDivide,
+               .group = whole.group,
+               .at = load.middle,
+               .reason = std::move(reason)};
 }
 
 // A merge that leaves several ranges must not take them where they would be parted again.
 bool MayMergeRanges(const Picture& picture, const Picture::Shard& left,
                     const Picture::Shard& right) {
-  const size_t ranges = left.keys.size() + right.keys.size() - 1;
+  const size_t ranges = left.keys.With(right.keys).size();
   if (ranges == 1) return true;
   return MayJoin(picture, left) && MayJoin(picture, right) && ranges <= kShardRangesMax &&
          left.load.bytes + right.load.bytes <= picture.rules.bytes_max;
@@ -163,7 +168,8 @@ std::optional<Order> MergeIfIdle(Ledger* ledger, size_t shard, size_t next) {
   // Such a shard adds no load to its neighbour, whose garbage collection then frees its old rows.
   const bool abandoned = right.unused && right.load.requests < idle;
   if (!(small || abandoned) || !IsKnown(right.load) || IsKept(picture, right.keys.span().start) ||
-      !ledger->IsSettled(shard) || !MayMergeRanges(picture, left, right)) {
+      !left.parts.empty() || !right.parts.empty() || !ledger->IsSettled(shard) ||
+      !MayMergeRanges(picture, left, right)) {
     return std::nullopt;
   }
   std::string reason = abandoned ? absl::StrCat("no table uses shard ", right.group.value())
@@ -190,17 +196,19 @@ bool Cuts(const KeyRange& range, const Key& key) {
   return !key.empty() && key > range.start && range.Contains(key);
 }
 
+bool HasWishes(const Picture& picture, const Picture::Shard& shard) {
+  return shard.by_hand || HasOwnRules(picture, shard);
+}
+
 bool MayJoin(const Picture& picture, const Picture::Shard& shard) {
-  return picture.range_sets && shard.group != storage::GroupId(1) && !shard.by_hand &&
-         !HasOwnRules(picture, shard);
+  return picture.range_sets && shard.group != storage::GroupId(1) && !HasWishes(picture, shard);
 }
 
 Order PartBeforeMove(const Ledger& ledger, size_t shard, const std::string& reason) {
   const Picture::Shard& whole = ledger.shard(shard);
-  return {.kind = Order::Kind::kSplit,
-          .group = whole.group,
-          .at = FindMiddleRange(whole),
-          .reason = absl::StrCat("its ", Megabytes(whole.load.bytes), " move in parts: ", reason)};
+  return SplitForSize(
+      ledger, shard, FindMiddleRange(whole),
+      absl::StrCat("its ", Megabytes(whole.load.bytes), " move in parts: ", reason));
 }
 
 std::optional<Order> KeepCopySmall(const Ledger& ledger, size_t shard, std::optional<Order> order) {
@@ -230,12 +238,9 @@ std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard) {
   return SplitShard(ledger, shard);
 }
 
-std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load) {
-  if (LargestRangeBytes(load) > rules.bytes_max && load.middle.empty()) {
-    return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
-  }
-  if (!IsTooBusy(picture, load) || !load.half.empty()) return "";
-  return load.why_whole.empty() ? "too few of its requests have been seen yet" : load.why_whole;
+std::string WhyNotHalved(const Rules& rules, const ShardLoad& load) {
+  if (LargestRangeBytes(load) <= rules.bytes_max || !load.middle.empty()) return "";
+  return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
 }
 
 std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {

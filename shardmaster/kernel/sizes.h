@@ -22,11 +22,13 @@ bool Cuts(const storage::KeyRange& range, const storage::Key& key);
 inline constexpr size_t kShardRangesMax = 64;
 inline constexpr uint64_t kFullRangesMax = 16;
 
+// Whether a user has split a table of the shard, or has given some of its keys rules of their own.
+bool HasWishes(const Picture& picture, const Picture::Shard& shard);
 // SH-JOIN: whether the shard may collect ranges. The first shard may not, nor one that a user has
 // split off or given rules of its own.
 bool MayJoin(const Picture& picture, const Picture::Shard& shard);
 
-// Returns the split between two ranges that best halves a shard with several.
+// Returns a split that halves a shard with several ranges.
 Order PartBeforeMove(const Ledger& ledger, size_t shard, const std::string& reason);
 // Returns that split in place of an order that would copy the rows of a large shard.
 std::optional<Order> KeepCopySmall(const Ledger& ledger, size_t shard, std::optional<Order> order);
@@ -37,8 +39,8 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard);
 // The same, but only if part of the shard has a named placement. Until it is split, the shard has
 // the default rules, and a repair could take those rows out of their regions (SH-PLACE).
 std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard);
-// Explains why a shard that is too large or too busy cannot be split. Otherwise returns "".
-std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load);
+// Explains why a shard that is too large cannot be split. Otherwise returns "".
+std::string WhyNotHalved(const Rules& rules, const ShardLoad& load);
 
 // Merges the shard with one that begins where a range of it ends, or first moves the neighbour one
 // step towards the same nodes, as SH-MERGE requires. Returns nullopt if they should stay separate.

@@ -3,6 +3,7 @@ add_isochron_test(
   shardmaster_test
   SOURCES
     by_hand_test.cc
+    cut_test.cc
     decide_test.cc
     directory_test.cc
     failure_detector_test.cc
@@ -10,12 +11,15 @@ add_isochron_test(
     joins_test.cc
     known_loads_test.cc
     leads_test.cc
+    load_splits_test.cc
     loaded_cluster.cc
     loops_test.cc
     master_test.cc
     pace_test.cc
     placements_test.cc
     rest_test.cc
+    saturated_cluster.cc
+    tenant_work.cc
     wants_test.cc
   LINK shardmaster runtime_simulated
   TIMEOUT 1800

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "shardmaster/kernel/placements.h"
 #include "shardmaster/kernel/sizes.h"
 #include "tests/shardmaster/followed_picture.h"
 
@@ -222,13 +223,27 @@ TEST(DecideTest, ABusyNodeGivesAwayLoadRatherThanShardCounts) {
   EXPECT_LE(Spread(LeadCounts(picture)), 1);
 }
 
+TEST(DecideTest, ShardsThatNoTableUsesAreNotCopiedForBalance) {
+  Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 16);
+  picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c"), On(4, "a"), On(5, "b"), On(6, "c")};
+  for (size_t i = 4; i < 16; ++i) picture.shards[i].unused = true;
+  FollowAll(&picture);
+  std::map<NodeId, int> used;
+  for (const Picture::Shard& shard : picture.shards) {
+    if (shard.unused) EXPECT_EQ(shard.configured_at, storage::Slot());
+    for (const Member& member : shard.configuration.members())
+      used[member.node] += shard.unused ? 0 : 1;
+  }
+  EXPECT_THAT(used, Each(testing::Pair(testing::_, 2)));
+}
+
 TEST(DecideTest, ShardsWithUnsettledLoadAreLeftAlone) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 12);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.cuts.clear();
   for (Picture::Shard& shard : picture.shards) shard.load.settled = false;
   picture.shards[0].load.requests = 7000;
-  picture.shards[0].load.eighths.assign(7, "0");
+  picture.shards[0].load.samples = SamplesOf({"0", "00"});
   MakeBusy(&picture.nodes[0]);
   EXPECT_THAT(Decide(picture), IsEmpty());
 }
@@ -236,14 +251,17 @@ TEST(DecideTest, ShardsWithUnsettledLoadAreLeftAlone) {
 TEST(DecideTest, AShardTooBusyToMoveIsSplitToRelieveItsNode) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
-  picture.shards[0].load = {
-      .requests = 20000, .half = "4", .eighths = {"1", "2", "3", "4", "5", "6", "7"}};
+  picture.shards[0].load = {.requests = 20000,
+                            .samples = SamplesOf({"0", "1", "2", "3", "4", "5", "6", "7", "8"})};
   EXPECT_THAT(Decide(picture), IsEmpty()) << "its node is not busy";
   MakeBusy(&picture.nodes[0]);
   const std::vector<Order> orders = Decide(picture);
   ASSERT_THAT(orders, SizeIs(1));
-  EXPECT_EQ(orders[0].at, "6");
-  EXPECT_THAT(orders[0].reason, HasSubstr("2 of its 8 parts can then move"));
+  EXPECT_THAT(orders[0].parts,
+              testing::ElementsAre(Part{{"", "3"}, NodeId(1)}, Part{{"3", "6"}, NodeId(2)},
+                                   Part{{"6", ""}, NodeId(3)}));
+  EXPECT_EQ(orders[0].at, "3");
+  EXPECT_THAT(orders[0].reason, HasSubstr("it gets 3 parts"));
   // Nodes on the same machine cannot help each other.
   Picture crowded = picture;
   for (Picture::Node& node : crowded.nodes) node.load.spare = 0;
@@ -272,11 +290,11 @@ TEST(DecideTest, AHotShardIsSplitAtItsMedianRequestKeyIfAllItsNodesAreBusy) {
   picture.nodes.push_back(On(4, "a"));
   ShardLoad& load = picture.shards[0].load;
   load = {.requests = 7000, .middle = "m"};
-  load.why_whole = "99 % of its requests are for one key, which no split can part";
+  load.samples = SamplesOf({"k"});
   EXPECT_THAT(Decide(picture), IsEmpty());
-  EXPECT_EQ(WhyNotSplit(picture, picture.rules, load), load.why_whole);
-  load.half = "k";
-  load.eighths = {"h", "i", "j", "k", "l", "m", "n"};
+  EXPECT_THAT(ExplainWholeShards(picture)[picture.shards[0].group],
+              HasSubstr("100 % of its requests are for one key"));
+  load.samples = SamplesOf({"g", "h", "i", "j", "k", "l", "m", "n"});
   const std::vector<Order> orders = Decide(picture);
   ASSERT_THAT(orders, SizeIs(1));
   EXPECT_EQ(orders[0].at, "k");
@@ -287,8 +305,8 @@ TEST(DecideTest, BusyShardsThatCanBeMovedAreNotSplit) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 30);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   for (Picture::Shard& shard : picture.shards) {
-    shard.load = {.requests = 7000, .half = shard.keys.span().start + "5"};
-    shard.load.eighths.assign(7, shard.load.half);
+    const storage::Key& start = shard.keys.span().start;
+    shard.load = {.requests = 7000, .samples = SamplesOf({start + "0", start + "00"})};
   }
   MakeBusy(&picture.nodes[0]);
   const std::vector<Order> orders = Decide(picture);

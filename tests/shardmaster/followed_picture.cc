@@ -55,14 +55,16 @@ void Split(const Order& order, Picture* picture) {
   const auto whole = Find(picture, order.group);
   ASSERT_GT(order.at, whole->keys.span().start) << order;
   ASSERT_TRUE(whole->keys.span().Contains(order.at)) << order;
+  ASSERT_TRUE(picture->splits_into_sets || order.within == storage::KeySet()) << order;
   whole->load.requests /= 2;
   whole->load.writes /= 2;
-  whole->load.middle = whole->load.half = {};
-  whole->load.eighths.clear();
+  whole->load.middle = {};
+  whole->load.samples.clear();
+  const storage::KeySet given = order.within.Within({order.at, ""});
   const std::vector<Picture::Shard> old = {*whole};
   Picture::Shard upper = *whole;
-  SetKeys(old.front().keys.Within({order.at, ""}), old, &upper);
-  SetKeys(old.front().keys.Without({order.at, ""}), old, &*whole);
+  SetKeys(old.front().keys.Within(given), old, &upper);
+  SetKeys(old.front().keys.Without(given), old, &*whole);
   for (const Picture::Shard& shard : picture->shards) {
     upper.group = std::max(upper.group, GroupId(shard.group.value() + 1));
   }
@@ -101,6 +103,13 @@ Picture::Node On(uint32_t node, std::string zone) {
 }
 
 storage::Key KeyOf(uint64_t shard) { return shard == 0 ? "" : absl::StrFormat("%08d", shard); }
+
+std::vector<txn::LoadSample> SamplesOf(const std::vector<storage::Key>& keys) {
+  constexpr size_t kSamples = 256;
+  std::vector<txn::LoadSample> samples(kSamples);
+  for (size_t i = 0; i < kSamples; ++i) samples[i].touches = {{keys[i % keys.size()]}};
+  return samples;
+}
 
 Picture FoundedBy(std::vector<NodeId> nodes, uint64_t shards) {
   Picture picture;

@@ -20,6 +20,9 @@ Picture FoundedBy(std::vector<runtime::NodeId> nodes, uint64_t shards);
 // Returns the start key of a shard built by FoundedBy().
 storage::Key KeyOf(uint64_t shard);
 
+// Returns samples that read these keys in turns.
+std::vector<txn::LoadSample> SamplesOf(const std::vector<storage::Key>& keys);
+
 // Applies one order. Another voter succeeds a removed leader, and a split halves the load.
 void Follow(const Order& order, Picture* picture);
 // Applies orders until none remain, calling `judge` after each round. Returns its complaint, an

@@ -20,8 +20,22 @@ constexpr int kSettleSeconds = 10;
 
 // The first row of the range, and the one after its last.
 std::pair<uint64_t, uint64_t> RowsOf(const storage::KeyRange& range, uint64_t tables) {
-  return {range.start.empty() ? 0 : std::stoull(range.start),
-          range.end.empty() ? tables * kTableRows : std::stoull(range.end)};
+  // A boundary may be a prefix of a key.
+  const auto row = [](const storage::Key& key) {
+    return std::stoull((key + "00000000").substr(0, 8));
+  };
+  return {row(range.start), range.end.empty() ? tables * kTableRows : row(range.end)};
+}
+
+// Single requests, spread evenly over the shard's rows.
+std::vector<txn::LoadSample> SampleEvenly(const storage::KeySet& keys, uint64_t tables) {
+  constexpr uint64_t kKeys = 32;
+  std::vector<storage::Key> sampled;
+  for (uint64_t i = 0; i < kKeys; ++i) {
+    const auto [begin, end] = RowsOf(keys[i % keys.size()], tables);
+    sampled.push_back(KeyOf(begin + (end - begin) * i / kKeys));
+  }
+  return SamplesOf(sampled);
 }
 
 }  // namespace
@@ -84,6 +98,20 @@ void LoadedCluster::Tick() {
   }
 }
 
+std::vector<Order> LoadedCluster::Plan() {
+  Picture seen = picture;
+  for (Picture::Shard& shard : seen.shards) {
+    shard.load.recent_requests = shard.load.requests;
+    if (seen.nodes[shard.leader.value() - 1].load.strain != NodeLoad::Strain::kRoom)
+      shard.load.samples = SampleEvenly(shard.keys, tables_);
+  }
+  const auto now = runtime::MonotonicTime() + std::chrono::seconds(now_);
+  trials_.Review(now, &seen);
+  std::vector<Order> orders = Decide(seen);
+  trials_.Begin(now, seen, orders);
+  return orders;
+}
+
 std::vector<Order> LoadedCluster::Run(int seconds) {
   std::vector<Order> all;
   for (const int until = now_ + seconds; now_ < until; ++now_) {
@@ -96,13 +124,8 @@ std::vector<Order> LoadedCluster::Run(int seconds) {
       const auto [low, high] =
           RowsOf(shard.keys[std::ranges::max_element(sizes) - sizes.begin()], tables_);
       shard.load.middle = KeyOf((low + high) / 2);
-      const auto [begin, end] = RowsOf(shard.keys.span(), tables_);
-      shard.load.eighths.clear();
-      for (uint64_t part = 1; part < 8; ++part) {
-        shard.load.eighths.push_back(KeyOf(begin + (end - begin) * part / 8));
-      }
     }
-    for (Order& order : Decide(picture)) {
+    for (Order& order : Plan()) {
       // Only a new leader or a new range restarts a shard's measurements.
       const auto state = [this, &order] {
         const auto shard = std::ranges::find(picture.shards, order.group, &Picture::Shard::group);

@@ -12,6 +12,7 @@
 #include "runtime/base/random.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
+#include "shardmaster/kernel/splits/trials.h"
 #include "shardmaster/node_meter.h"
 
 namespace shardmaster {
@@ -45,10 +46,13 @@ class LoadedCluster {
   void Tick();
   // Adds the flow's requests to the shards, and its transactions to its node's meter.
   void Serve(const Flow& flow, std::vector<double>* cpu);
+  // Returns the orders of one round.
+  std::vector<Order> Plan();
 
   const uint64_t tables_;
   runtime::Random random_;
   std::vector<NodeMeter> meters_;
+  SplitTrials trials_;
   int now_ = 0;
   std::map<storage::GroupId, int> changed_at_;
 };

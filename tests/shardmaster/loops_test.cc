@@ -54,7 +54,7 @@ TEST(LoopsTest, NothingMovesWhileAMemberIsSilent) {
 
 TEST(LoopsTest, AHotShardOnABusyNodeIsSplit) {
   Picture picture = WithLoops({2}, 2, {});
-  picture.shards[1].load = {.requests = 9000, .half = picture.shards[1].keys.span().start + "5"};
+  picture.shards[1].load = {.requests = 9000, .samples = SamplesOf({"4", "5"})};
   EXPECT_THAT(Decide(picture), testing::IsEmpty());
   picture.nodes[0].load.strain = NodeLoad::Strain::kBusy;
   EXPECT_THAT(Decide(picture),

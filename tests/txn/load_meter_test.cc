@@ -1,11 +1,12 @@
-// Tests LoadMeter's request rates and split keys.
+// Tests LoadMeter's request rates and samples.
 #include "txn/kernel/load_meter.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "absl/strings/str_format.h"
-#include "runtime/base/random.h"
 
 namespace txn {
 namespace {
@@ -15,91 +16,89 @@ using namespace std::chrono_literals;
 
 std::string Number(int64_t number) { return absl::StrFormat("%06d", number); }
 
-// Simulates one minute of requests at the given rate, with keys from `draw`.
-template <typename Draw>
-void Serve(LoadMeter* meter, int per_second, Draw draw) {
-  MonotonicTime now = MonotonicTime() + 1s;
-  meter->Look(now);
-  for (int second = 0; second < 60; ++second) {
-    for (int i = 0; i < per_second; ++i) {
-      meter->Count(draw());
-      if (i % 4 == 0) meter->CountWrite(10);
+class LoadMeterTest : public testing::Test {
+ protected:
+  // Makes `request` at this rate, and returns the samples of the last second.
+  template <typename Request>
+  std::vector<LoadSample> Serve(int seconds, int per_second, Request request) {
+    meter_.Look(now_);
+    for (int second = 0; second < seconds; ++second) {
+      meter_.AskForSamples(now_);
+      for (int i = 0; i < per_second; ++i) {
+        request();
+        if (i % 4 == 0) meter_.CountWrite(10);
+      }
+      meter_.Look(now_ = now_ + 1s);
     }
-    now = now + 1s;
-    meter->Look(now);
+    return meter_.AskForSamples(now_);
   }
+  void Read(int64_t number) { meter_.Count({PointRange(Number(number))}); }
+
+  LoadMeter meter_;
+  MonotonicTime now_ = MonotonicTime() + 1s;
+};
+
+TEST_F(LoadMeterTest, MeasuresTheRequestRate) {
+  Serve(60, 1000, [this] { Read(1); });
+  EXPECT_NEAR(meter_.requests(), 1000, 20);
+  EXPECT_NEAR(meter_.writes(), 250, 5);
+  Serve(10, 3000, [this] { Read(1); });
+  EXPECT_NEAR(meter_.recent_requests(), 3000, 200);
 }
 
-TEST(LoadMeterTest, MeasuresTheRequestRate) {
-  LoadMeter meter;
-  Serve(&meter, 1000, [] { return std::string("k"); });
-  EXPECT_NEAR(meter.requests(), 1000, 20);
-  EXPECT_NEAR(meter.writes(), 250, 5);
-}
-
-TEST(LoadMeterTest, HalfOfTheRequestsAreBelowTheSplitKey) {
-  LoadMeter meter;
-  runtime::Random random(1);
-  // Nine requests in ten go to the last tenth of the keys.
-  Serve(&meter, 5000, [&random] {
-    return Number(random.Chance(0.9) ? random.Uniform(9000, 9999) : random.Uniform(0, 8999));
+TEST_F(LoadMeterTest, ASampleHasAllKeysOfItsTransaction) {
+  // Each transaction makes its second request fifty transactions after its first.
+  uint64_t next = 50;
+  const auto id = [](uint64_t number) { return TransactionId{{}, NodeId(3), number}; };
+  std::vector<LoadSample> samples = Serve(10, 2000, [&] {
+    meter_.Count(id(next), {Lock{PointRange("a")}, Lock{{"r", "t"}}});
+    meter_.Count(id(next++ - 50), {Lock{PointRange("a"), LockMode::kExclusive},
+                                   Lock{PointRange("k"), LockMode::kExclusive}});
   });
-  const LoadMeter::Halves halves = meter.FindHalves();
-  // The true median is 9444. The tolerance is wide because the sample is small.
-  EXPECT_EQ(halves.eighths.size(), 7u);
-  EXPECT_LT(halves.eighths.front(), halves.eighths.back());
-  EXPECT_GT(halves.at, Number(9250));
-  EXPECT_LT(halves.at, Number(9650));
+  ASSERT_THAT(samples.size(), testing::AllOf(testing::Gt(400), testing::Le(512)));
+  samples.resize(samples.size() - 50);
+  EXPECT_THAT(samples, testing::Each(LoadSample{
+                           NodeId(3), {{"a", "", true}, {"r", "t", false}, {"k", "", true}}}));
 }
 
-TEST(LoadMeterTest, ASingleHotKeyIsReportedAsUnsplittable) {
-  LoadMeter meter;
-  runtime::Random random(1);
-  Serve(&meter, 5000, [&random] { return Number(random.Chance(0.95) ? 5 : random.Uniform(0, 9)); });
-  const LoadMeter::Halves halves = meter.FindHalves();
-  EXPECT_TRUE(halves.at.empty());
-  EXPECT_EQ(halves.hottest, Number(5));
-  EXPECT_THAT(halves.why_not, testing::HasSubstr("of its requests are for one key"));
-}
-
-TEST(LoadMeterTest, PeriodicRequestsDoNotBiasTheSample) {
-  LoadMeter meter;
+TEST_F(LoadMeterTest, PeriodicRequestsDoNotBiasTheSample) {
   int64_t next = 0;
-  Serve(&meter, 4096, [&next] { return Number(next++ % 8); });
-  EXPECT_EQ(meter.FindHalves().at, Number(4));
+  std::map<Key, int> counts;
+  for (const LoadSample& sample : Serve(10, 8192, [&] { Read(next++ % 8); }))
+    ++counts[sample.touches.at(0).key];
+  EXPECT_THAT(counts, testing::SizeIs(8));
+  EXPECT_THAT(counts, testing::Each(testing::Pair(testing::_, testing::Gt(30))));
 }
 
-TEST(LoadMeterTest, SequentialWritesGiveNoSplitKey) {
-  LoadMeter meter;
+TEST_F(LoadMeterTest, ANewMeterIsAccurateButNotSettled) {
+  Serve(60, 100, [this] { Read(1); });
+  EXPECT_TRUE(meter_.settled());
+  meter_.Restart();
+  EXPECT_EQ(meter_.requests(), 0);
+  meter_.Look(now_);
+  for (int i = 0; i < 2000; ++i) Read(i);
+  meter_.Look(now_ + 2s);
+  EXPECT_NEAR(meter_.requests(), 1000, 1);
+  EXPECT_FALSE(meter_.settled());
+  meter_.Look(now_ + 12s);
+  EXPECT_TRUE(meter_.settled());
+}
+
+TEST_F(LoadMeterTest, OldRequestsAreForgotten) {
   int64_t next = 0;
-  Serve(&meter, 5000, [&next] { return Number(next++); });
-  const LoadMeter::Halves halves = meter.FindHalves();
-  EXPECT_EQ(halves.at, "");
-  EXPECT_THAT(halves.why_not, testing::HasSubstr("move along the keys"));
+  const std::vector<LoadSample> samples = Serve(20, 100, [&] { Read(next++); });
+  EXPECT_GT(samples.front().touches.at(0).key, Number(1400));
+  EXPECT_EQ(samples.back().touches.at(0).key, Number(1999));
 }
 
-TEST(LoadMeterTest, ANewMeterIsAccurateButNotSettled) {
-  LoadMeter meter;
-  Serve(&meter, 100, [] { return Number(1); });
-  EXPECT_TRUE(meter.settled());
-  meter.Restart();
-  EXPECT_EQ(meter.requests(), 0);
-  const MonotonicTime now = MonotonicTime() + 100s;
-  meter.Look(now);
-  for (int i = 0; i < 2000; ++i) meter.Count(Number(i));
-  meter.Look(now + 2s);
-  EXPECT_NEAR(meter.requests(), 1000, 1);
-  EXPECT_FALSE(meter.settled());
-  meter.Look(now + 12s);
-  EXPECT_TRUE(meter.settled());
-}
-
-TEST(LoadMeterTest, OldRequestsAreForgotten) {
-  LoadMeter meter;
-  Serve(&meter, 100, [] { return Number(1); });
-  int64_t next = 0;
-  Serve(&meter, 100, [&next] { return Number(100 + next++ % 100); });
-  EXPECT_GT(meter.FindHalves().at, Number(120));
+TEST_F(LoadMeterTest, NothingIsSampledUnlessSomebodyAsks) {
+  Read(1);
+  EXPECT_THAT(meter_.AskForSamples(now_), testing::IsEmpty());
+  Read(1);
+  EXPECT_THAT(meter_.AskForSamples(now_), testing::SizeIs(1));
+  meter_.Look(now_ + 31s);
+  Read(1);
+  EXPECT_THAT(meter_.AskForSamples(now_ + 31s), testing::IsEmpty());
 }
 
 }  // namespace

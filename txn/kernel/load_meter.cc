@@ -1,70 +1,117 @@
 #include "txn/kernel/load_meter.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cmath>
-#include <functional>
-
-#include "absl/strings/str_cat.h"
 
 namespace txn {
 
 using runtime::MonotonicTime;
-using storage::Key;
 
 namespace {
 
-// The time constant of the moving averages.
+// The time constants of the moving averages.
 constexpr double kMemorySeconds = 10;
+constexpr double kRecentSeconds = 4;
 // The minimum time between updates of the averages. A shorter one would measure noise.
 constexpr double kLookSeconds = 0.2;
-constexpr double kSamplesPerSecond = 16;
-// Fewer samples than this give no reliable median.
-constexpr size_t kSamplesMin = 32;
-// A split must leave at least this share of the load on each side.
-constexpr double kShareMin = 0.2;
-// The minimum share among the newer half of the samples, which is noisier.
-constexpr double kNewestShareMin = 0.1;
 // The weight that an average has accumulated after kMemorySeconds.
 const double kSettled = 1 - std::exp(-1.0);
 
+constexpr runtime::Duration kSamplingLasts = std::chrono::seconds(30);
+constexpr double kTouchesPerSecond = 800;
+// The bounds of all samples, of one, and of a key. Any prefix of a key can be a boundary.
+constexpr size_t kSamplesMax = 512;
+constexpr size_t kTouchesMax = 8192;
+constexpr size_t kSampleTouchesMax = 64;
+constexpr size_t kSampledKeyBytesMax = 128;
+
 double Seconds(runtime::Duration length) { return std::chrono::duration<double>(length).count(); }
+
+// The finalizer of SplitMix64. Requests may follow a periodic pattern, which a sample must not.
+uint64_t Scramble(uint64_t number) {
+  number = (number ^ (number >> 30)) * 0xbf58476d1ce4e5b9;
+  number = (number ^ (number >> 27)) * 0x94d049bb133111eb;
+  return number ^ (number >> 31);
+}
 
 }  // namespace
 
-// A linear congruential sequence (Knuth's MMIX): good enough to spread samples, and cheap.
-uint64_t LoadMeter::Draw(uint64_t below) {
-  drawn_ = drawn_ * 6364136223846793005u + 1442695040888963407u;
-  return (drawn_ >> 33) % below;
+void LoadMeter::Sample(const TransactionId& id, absl::Span<const Lock> locks) {
+  // The choice depends only on the id, so that it holds for all requests of the transaction.
+  if (locks.empty() || Scramble(Scramble(id.sequence) + id.gateway.value()) % stride_ != 0) return;
+  const auto known = std::find_if(samples_.rbegin(), samples_.rend(),
+                                  [&id](const Taken& taken) { return taken.id == id; });
+  LoadSample* const sample = known == samples_.rend() ? BeginSample(id) : &known->sample;
+  for (const Lock& lock : locks) AddTouch(lock.range, lock.mode > LockMode::kShared, sample);
 }
 
-void LoadMeter::Sample(const Key& key) {
-  // The interval is random because requests may follow a periodic pattern.
-  next_sample_ = requests_ + 1 + Draw(2 * stride_ - 1);
-  if (samples_.size() < kSamplesMax) {
-    samples_.push_back({key, requests_});
-  } else {
-    samples_[Draw(kSamplesMax)] = {key, requests_};
+void LoadMeter::Sample(absl::Span<const KeyRange> ranges) {
+  if (ranges.empty() || Scramble(requests_) % stride_ != 0) return;
+  LoadSample* const sample = BeginSample({});
+  for (const KeyRange& range : ranges) AddTouch(range, /*writes=*/false, sample);
+}
+
+LoadSample* LoadMeter::BeginSample(const TransactionId& id) {
+  if (samples_.size() >= kSamplesMax || touches_ >= kTouchesMax) {
+    // An eighth goes at once, so that the others seldom move.
+    const auto kept = samples_.begin() + std::ssize(samples_) / 8;
+    for (auto old = samples_.begin(); old != kept; ++old) touches_ -= old->sample.touches.size();
+    samples_.erase(samples_.begin(), kept);
   }
+  return &samples_.emplace_back(Taken{id, {.client = id.gateway}}).sample;
+}
+
+void LoadMeter::AddTouch(const KeyRange& range, bool writes, LoadSample* sample) {
+  LoadSample::Touch touch{.key = range.start.substr(0, kSampledKeyBytesMax), .writes = writes};
+  if (!IsPoint(range)) touch.end = range.end.substr(0, kSampledKeyBytesMax);
+  for (LoadSample::Touch& known : sample->touches) {
+    if (known.key != touch.key || known.end != touch.end) continue;
+    known.writes |= writes;
+    return;
+  }
+  if (sample->touches.size() == kSampleTouchesMax) return;
+  sample->touches.push_back(std::move(touch));
+  ++touches_;
+}
+
+void LoadMeter::SetStride(double requests_per_second) {
+  stride_ = std::bit_floor(
+      std::max<uint64_t>(1, static_cast<uint64_t>(requests_per_second / kTouchesPerSecond)));
+}
+
+void LoadMeter::StopSampling() {
+  stride_ = 0;
+  samples_ = std::vector<Taken>();
+  touches_ = 0;
+}
+
+std::vector<LoadSample> LoadMeter::AskForSamples(MonotonicTime now) {
+  asked_at_ = now;
+  SetStride(recent_requests());
+  std::vector<LoadSample> samples;
+  samples.reserve(samples_.size());
+  for (const Taken& taken : samples_) samples.push_back(taken.sample);
+  return samples;
 }
 
 void LoadMeter::Restart() {
   looked_at_ = MonotonicTime::Min();
-  request_rate_ = write_rate_ = Rate();
-  stride_ = 1;
-  next_sample_ = requests_ + 1;
-  samples_.clear();
+  request_rate_ = recent_rate_ = write_rate_ = Rate();
+  StopSampling();
 }
 
 bool LoadMeter::settled() const { return request_rate_.known() >= kSettled; }
 
-void LoadMeter::Rate::Add(uint64_t count, double seconds) {
-  const double weight = 1 - std::exp(-seconds / kMemorySeconds);
+void LoadMeter::Rate::Add(uint64_t count, double seconds, double memory) {
+  const double weight = 1 - std::exp(-seconds / memory);
   sum_ += weight * (static_cast<double>(count) / seconds - sum_);
   known_ += weight * (1 - known_);
 }
 
 void LoadMeter::Look(MonotonicTime now) {
+  if (stride_ != 0 && now - asked_at_ > kSamplingLasts) StopSampling();
   if (looked_at_ == MonotonicTime::Min()) {
     looked_at_ = now;
     requests_then_ = requests_;
@@ -73,65 +120,12 @@ void LoadMeter::Look(MonotonicTime now) {
   }
   const double seconds = Seconds(now - looked_at_);
   if (seconds < kLookSeconds) return;
-  const uint64_t counted = requests_ - requests_then_;
-  request_rate_.Add(counted, seconds);
-  write_rate_.Add(writes_ - writes_then_, seconds);
+  request_rate_.Add(requests_ - requests_then_, seconds, kMemorySeconds);
+  recent_rate_.Add(requests_ - requests_then_, seconds, kRecentSeconds);
+  write_rate_.Add(writes_ - writes_then_, seconds, kMemorySeconds);
   requests_then_ = requests_;
   writes_then_ = writes_;
   looked_at_ = now;
-  const double recent = static_cast<double>(counted) / seconds;
-  stride_ = std::max<uint64_t>(1, static_cast<uint64_t>(recent / kSamplesPerSecond));
-  next_sample_ = std::min(next_sample_, requests_ + 2 * stride_);
-}
-
-LoadMeter::Halves LoadMeter::FindHalves() const {
-  Halves halves;
-  if (samples_.size() < kSamplesMin) return halves;
-  std::vector<Key> keys;
-  for (const Taken& taken : samples_) keys.push_back(taken.key);
-  std::sort(keys.begin(), keys.end());
-  const size_t count = keys.size();
-  size_t best = 0;
-  size_t hottest = 0;
-  for (size_t begin = 0; begin < count;) {
-    size_t end = begin + 1;
-    while (end < count && keys[end] == keys[begin]) ++end;
-    // Consider a split before this key. The first key never wins: its lower half is empty.
-    if (std::min(begin, count - begin) > std::min(best, count - best)) best = begin;
-    if (end - begin > hottest) {
-      hottest = end - begin;
-      halves.hottest = keys[begin];
-    }
-    begin = end;
-  }
-  const auto share = [count](size_t some) {
-    return static_cast<double>(some) / static_cast<double>(count);
-  };
-  halves.hottest_share = share(hottest);
-  if (share(std::min(best, count - best)) < kShareMin) {
-    halves.why_not =
-        absl::StrCat(std::lround(100 * halves.hottest_share),
-                     " % of its requests are for one key, so a split would not spread the load");
-  } else if (!PartsTheNewest(keys[best])) {
-    halves.why_not = "its requests move along the keys, and would soon be on one side of a cut";
-  } else {
-    halves.at = keys[best];
-    for (size_t part = 1; part < 8; ++part) halves.eighths.push_back(keys[part * count / 8]);
-  }
-  return halves;
-}
-
-// Detects sequential writes: their newest keys all fall on one side, so a split would not help.
-bool LoadMeter::PartsTheNewest(const Key& at) const {
-  std::vector<Taken> newest = samples_;
-  const auto middle = newest.begin() + static_cast<ptrdiff_t>(newest.size() / 2);
-  std::ranges::nth_element(newest, middle, std::greater(), &Taken::request);
-  newest.erase(middle, newest.end());
-  const auto below =
-      std::ranges::count_if(newest, [&at](const Taken& taken) { return taken.key < at; });
-  const auto least = std::min<double>(
-      static_cast<double>(below), static_cast<double>(newest.size()) - static_cast<double>(below));
-  return least >= kNewestShareMin * static_cast<double>(newest.size());
 }
 
 }  // namespace txn

@@ -1,33 +1,39 @@
-// LoadMeter: counts a shard's requests and samples their keys, to find the split key that would
-// halve the load.
+// LoadMeter: counts a shard's requests. On demand it also samples whole transactions, so that the
+// shard master can split the shard where it cuts few of them.
 //
-// Cost:        Count() is two additions, and occasionally copies the key. The sampling interval
-//              follows the request rate, so samples per second stay about constant.
-// Decay:       rates are moving averages. A new sample replaces a random old one, so samples decay
-//              exponentially, with a half-life of about ten seconds.
+// Cost:        Count() is one addition, unless somebody has asked for samples in the last half
+//              minute. It then copies about 800 keys a second, at any rate of requests.
+// Decay:       rates are moving averages. A new sample replaces the oldest.
 // Start:       the meter restarts when the leader or the range changes. Averages are unbiased from
 //              the second Look() on, and have little noise once settled() is true.
-// Concurrency: one loop. Deterministic: the caller passes the time, and the meter has its own
-//              random sequence.
+// Concurrency: one loop. Deterministic: the caller passes the time.
 #ifndef TXN_KERNEL_LOAD_METER_H_
 #define TXN_KERNEL_LOAD_METER_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "runtime/base/time.h"
 #include "storage/key_range.h"
+#include "txn/kernel/load_sample.h"
+#include "txn/kernel/lock.h"
+#include "txn/kernel/transaction_id.h"
 
 namespace txn {
 
 class LoadMeter {
  public:
-  // Counts a request whose first key is `key`.
-  void Count(const storage::Key& key) {
-    ++requests_;
-    if (requests_ >= next_sample_) Sample(key);
+  // Counts a request for each lock.
+  void Count(const TransactionId& id, absl::Span<const Lock> locks) {
+    requests_ += locks.size();
+    if (stride_ != 0) Sample(id, locks);
+  }
+  // Counts a request for each range of a read without locks.
+  void Count(absl::Span<const KeyRange> ranges) {
+    requests_ += ranges.size();
+    if (stride_ != 0) Sample(ranges);
   }
   // Counts an applied command.
   void CountWrite(size_t bytes) {
@@ -44,31 +50,21 @@ class LoadMeter {
   void Look(runtime::MonotonicTime now);
   // Whether the meter has run long enough for the averages to be reliable.
   bool settled() const;
-  // Rates per second, as of the last Look().
+  // Rates per second, as of the last Look(). The second has a shorter memory.
   double requests() const { return request_rate_.value(); }
+  double recent_requests() const { return recent_rate_.value(); }
   double writes() const { return write_rate_.value(); }
   // The total since the meter was created.
   uint64_t bytes_written() const { return bytes_written_; }
 
-  struct Halves {
-    storage::Key at = {};  // The split key, or empty if there is no good one.
-    // If `at` is set, the seven keys that divide the load into eighths.
-    std::vector<storage::Key> eighths = {};
-    // A sentence on why there is no split key. Empty if there are too few samples.
-    std::string why_not = {};
-    // The most requested key, and its share of the requests.
-    storage::Key hottest = {};
-    double hottest_share = 0;
-  };
-  Halves FindHalves() const;
+  // Returns the samples, the oldest first. The meter collects them from the first call on.
+  std::vector<LoadSample> AskForSamples(runtime::MonotonicTime now);
 
  private:
-  static constexpr size_t kSamplesMax = 256;
-
   // An exponential moving average, corrected for its start-up bias.
   class Rate {
    public:
-    void Add(uint64_t count, double seconds);
+    void Add(uint64_t count, double seconds, double memory);
     double value() const { return known_ > 0 ? sum_ / known_ : 0; }
     double known() const { return known_; }
 
@@ -77,27 +73,31 @@ class LoadMeter {
     double known_ = 0;  // The total weight of the observations, from 0 to 1.
   };
   struct Taken {
-    storage::Key key;
-    uint64_t request;  // The request's sequence number.
+    TransactionId id;
+    LoadSample sample;
   };
 
-  // Whether the newer half of the samples also has enough keys on each side of `at`.
-  bool PartsTheNewest(const storage::Key& at) const;
-  void Sample(const storage::Key& key);
-  uint64_t Draw(uint64_t below);
+  void Sample(const TransactionId& id, absl::Span<const Lock> locks);
+  void Sample(absl::Span<const KeyRange> ranges);
+  LoadSample* BeginSample(const TransactionId& id);
+  void AddTouch(const KeyRange& range, bool writes, LoadSample* sample);
+  void SetStride(double requests_per_second);
+  void StopSampling();
 
   uint64_t requests_ = 0;
   uint64_t writes_ = 0;
   uint64_t bytes_written_ = 0;
-  uint64_t next_sample_ = 1;  // The sequence number of the next request to sample.
-  uint64_t stride_ = 1;       // Requests between two samples, on average.
+
+  uint64_t stride_ = 0;  // One in so many transactions is sampled, or none. A power of two.
+  runtime::MonotonicTime asked_at_ = runtime::MonotonicTime::Min();
   std::vector<Taken> samples_;
-  uint64_t drawn_ = 1;
+  size_t touches_ = 0;  // Of all samples.
 
   runtime::MonotonicTime looked_at_ = runtime::MonotonicTime::Min();
   uint64_t requests_then_ = 0;
   uint64_t writes_then_ = 0;
   Rate request_rate_;
+  Rate recent_rate_;
   Rate write_rate_;
 };
 

@@ -267,7 +267,7 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
                                                       OnConflict on_conflict) {
   CO_RETURN_IF_ERROR(CheckInShard(group, locks));
   if (locks.empty()) co_return Duration(0);
-  for (const Lock& lock : locks) MachineOf(group).load().Count(lock.range.start);
+  MachineOf(group).load().Count(attempt.id, locks);
   const PreparedTable& prepared = MachineOf(group).prepared();
   if (std::ranges::any_of(locks, [&prepared](const Lock& lock) {
         return prepared.SafeTime(lock.range) != Timestamp::Max();

@@ -68,7 +68,7 @@ bool Participant::TryAccess(const GroupPtr& group, const LockedRead& read, Locke
   }
   if (!CheckLocked(id, read.wanted, read.existence_gets).ok()) return false;
 
-  for (const Lock& lock : read.locks) machine.load().Count(lock.range.start);
+  machine.load().Count(id, read.locks);
   open.sees = SeesOf(read);
   Certify(group, id, moment, reply);
   reply->promised = Promise(group, id, read.promise_for, moment);

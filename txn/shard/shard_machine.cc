@@ -309,6 +309,7 @@ void ShardMachine::Inherit(const std::string& bequest) {
 
 void ShardMachine::LeadershipLost(paxos::Ballot ballot) {
   leading_ = false;
+  load_.Restart();
   if (listener_ != nullptr) listener_->LeadershipLost(ballot);
 }
 
