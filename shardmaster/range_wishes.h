@@ -27,8 +27,9 @@ namespace shardmaster {
 
 struct RangeWishes {
   // The keys that are in use besides the system rows: finite, without overlaps, in any order. All
-  // other keys are garbage. A split may give each of these ranges a boundary of its own. An idle shard without used keys is merged at any size, and an
-  // operator's cut among unused keys is forgotten.
+  // other keys are garbage. A split may give each of these ranges a boundary of its own. An idle
+  // shard without used keys is merged at any size, and an operator's cut among unused keys is
+  // forgotten.
   std::vector<storage::KeyRange> used = {};
   // The ranges whose replicas, leaders or sizes have rules of their own. Each gets its own shards.
   // They are sorted, without overlaps.

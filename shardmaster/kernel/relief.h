@@ -18,7 +18,8 @@ namespace shardmaster {
 
 std::vector<Order> RelieveBusyNodes(Ledger* ledger);
 
-// Explains why no split helps a shard that is hot, or that keeps its node busy. Otherwise returns "".
+// Explains why no split helps a shard that is hot, or that keeps its node busy. Otherwise returns
+// "".
 std::string WhyNotRelieved(const Ledger& ledger, size_t shard);
 
 }  // namespace shardmaster

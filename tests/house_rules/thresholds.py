@@ -30,7 +30,8 @@ FIXED = {
         bytes_min cache_id kBatchesPerBuffer kBytesMax kCalmTablesMax kComparisonsPerWeight
         kCrowdMax kDeadKeysPerBlock kDeadMemoryMax kEstimateLookupsMax kFarRenewedMax
         kFileBytesPerByte kFileRowsPerRow kFreedPerLook kIndexBytesPerFile kLinksPerBuffer kNodesMax
-        kOpenMax kOverriddenRowsPerDeadKey kPairsMax kSamplesMax kSentBytesMax kSliceBytesMax
+        kOpenMax kOverriddenRowsPerDeadKey kPairsMax kSamplesMax
+        kSampleTouchesMax kSampledKeyBytesMax kTouchesMax kSentBytesMax kSliceBytesMax
         kSmallSegmentsMax kSpareKeyBytesMax kTableBytesMax kUnchargedKeysMax kUnmergedTablesMax
         kVersionsPerBlock kWritesPerStrayMin
     """,

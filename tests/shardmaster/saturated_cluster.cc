@@ -20,18 +20,21 @@ constexpr double kClientCost = 1;
 }  // namespace
 
 void SaturatedCluster::Serve(const txn::LoadSample& transaction, Tally* tally) {
-  std::map<Picture::Shard*, txn::LoadSample> parts;
+  std::map<ptrdiff_t, txn::LoadSample> parts;  // By the index of the shard.
   for (const txn::LoadSample::Touch& touch : transaction.touches) {
     const auto has = [&touch](const Picture::Shard& one) { return one.keys.Contains(touch.key); };
-    parts[&*std::ranges::find_if(picture.shards, has)].touches.push_back(touch);
+    parts[std::ranges::find_if(picture.shards, has) - picture.shards.begin()].touches.push_back(
+        touch);
   }
   const double work = parts.size() > 1 ? two_phase_cost / static_cast<double>(parts.size()) : 1;
-  tally->work[{transaction.client, parts.begin()->first->loop}] += kClientCost;
-  for (auto& [shard, part] : parts) {
+  const Picture::Shard& first = picture.shards[parts.begin()->first];
+  tally->work[{transaction.client, first.loop}] += kClientCost;
+  for (auto& [index, part] : parts) {
+    Picture::Shard* const shard = &picture.shards[index];
     for (const paxos::Member& member : shard->configuration.members())
       tally->work[{member.node, shard->loop}] +=
           work * (member.node == shard->leader ? 1 : kFollowerCost);
-    tally->uses[transaction.client].Count(shard->group, parts.begin()->first->group);
+    tally->uses[transaction.client].Count(shard->group, first.group);
     shard->load.requests += static_cast<double>(part.touches.size());
     ++shard->load.writes;
     part.client = transaction.client;

@@ -91,7 +91,7 @@ class LoadMeter {
   uint64_t stride_ = 0;  // One in so many transactions is sampled, or none. A power of two.
   runtime::MonotonicTime asked_at_ = runtime::MonotonicTime::Min();
   std::vector<Taken> samples_;
-  size_t touches_ = 0;  // Of all samples.
+  size_t touches_ = 0;  // The sum over all samples.
 
   runtime::MonotonicTime looked_at_ = runtime::MonotonicTime::Min();
   uint64_t requests_then_ = 0;

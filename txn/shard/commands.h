@@ -120,8 +120,9 @@ struct Trim {
 };
 
 // SH-SPLIT: moves the keys from `at` on that are `within` a set to the new shard `child`. Both
-// shards get the next generation. A transaction prepared on moved keys becomes prepared in both, and
-// this shard forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
+// shards get the next generation. A transaction prepared on moved keys becomes prepared in both,
+// and this shard forwards its outcome to `child`. Has no effect if the generation differs
+// (SH-FENCE).
 struct Split {
   uint64_t generation = 0;
   Key at;

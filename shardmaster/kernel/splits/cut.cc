@@ -34,26 +34,29 @@ double WeightOf(const LoadSample& sample) {
   return (writes ? kCommitWeight : 1) + kTouchWeight * static_cast<double>(sample.touches.size());
 }
 
-// Returns the table or index with this key, or null.
-const KeyRange* SpanOf(const Picture& picture, const Key& key) {
+// Returns the place in Picture::used of the table or index with this key.
+std::optional<size_t> SpanOf(const Picture& picture, const Key& key) {
   const auto span = std::ranges::upper_bound(picture.used, key, {}, &KeyRange::end);
-  return span != picture.used.end() && span->Contains(key) ? &*span : nullptr;
+  if (span == picture.used.end() || !span->Contains(key)) return std::nullopt;
+  return span - picture.used.begin();
 }
 
 // Returns the tables and indexes with the most samples, in key order.
 std::vector<SampledKeys::Span> FindSpans(const Picture& picture, Samples samples) {
-  std::map<const KeyRange*, size_t> counts;
+  std::map<size_t, size_t> counts;
   for (const LoadSample& sample : samples) {
-    for (const LoadSample::Touch& touch : sample.touches) ++counts[SpanOf(picture, touch.key)];
+    for (const LoadSample::Touch& touch : sample.touches) {
+      if (const std::optional<size_t> span = SpanOf(picture, touch.key)) ++counts[*span];
+    }
   }
-  counts.erase(nullptr);
-  std::vector<std::pair<const KeyRange*, size_t>> most(counts.begin(), counts.end());
+  std::vector<std::pair<size_t, size_t>> most(counts.begin(), counts.end());
   std::ranges::sort(most, {}, [](const auto& one) { return std::pair(~one.second, one.first); });
   most.resize(std::min(most.size(), kSpansMax));
   std::ranges::sort(most);
   std::vector<SampledKeys::Span> spans;
   spans.reserve(most.size());
-  for (const auto& [range, count] : most) spans.push_back({range->start, *range});
+  for (const auto& [span, count] : most)
+    spans.push_back({picture.used[span].start, picture.used[span]});
   return spans;
 }
 
@@ -190,7 +193,7 @@ class Forecast {
   std::vector<double> work_;
   double whole_ = 0;
   double cut_ = 0;
-  std::map<const KeyRange*, Tie> ties_;
+  std::map<size_t, Tie> ties_;  // By the place in Picture::used.
 };
 
 Forecast::Forecast(const Picture* picture, const std::vector<KeySet>& parts, Samples samples)
@@ -230,12 +233,13 @@ void Forecast::Add(const LoadSample& sample) {
 
 // A transaction belongs to the part that has most of its tables and indexes. The others tie it.
 void Forecast::AddTies(const LoadSample& sample) {
-  std::map<const KeyRange*, std::set<size_t>> parts;
-  std::set<const KeyRange*> written;
+  std::map<size_t, std::set<size_t>> parts;
+  std::set<size_t> written;
   for (const LoadSample::Touch& touch : sample.touches) {
-    const KeyRange* const span = SpanOf(picture_, touch.key);
-    parts[span].merge(PartsOf(touch));
-    if (touch.writes) written.insert(span);
+    const std::optional<size_t> span = SpanOf(picture_, touch.key);
+    if (!span) continue;
+    parts[*span].merge(PartsOf(touch));
+    if (touch.writes) written.insert(*span);
   }
   std::vector<double> votes(work_.size());
   for (const auto& [span, used] : parts) {
@@ -243,7 +247,7 @@ void Forecast::AddTies(const LoadSample& sample) {
   }
   const auto own = static_cast<size_t>(std::ranges::max_element(votes) - votes.begin());
   for (const auto& [span, used] : parts) {
-    if (span == nullptr || used == std::set{own}) continue;
+    if (used == std::set{own}) continue;
     ties_[span].weight += WeightOf(sample);
     ties_[span].written += written.contains(span) ? WeightOf(sample) : 0;
   }
@@ -256,7 +260,7 @@ void Forecast::AddTo(Cut* cut) const {
   if (ties_.empty()) return;
   const auto& [span, tie] =
       *std::ranges::max_element(ties_, {}, [](const auto& one) { return one.second.weight; });
-  cut->tie = *span;
+  cut->tie = picture_.used[span];
   cut->reads_tie = 20 * tie.written < tie.weight;
 }
 

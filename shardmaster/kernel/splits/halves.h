@@ -50,8 +50,8 @@ struct Halves {
 
   std::vector<storage::Key> boundaries;  // By span. The high half begins there.
   std::vector<Side> sides;               // By sample.
-  double low_share = 0;                  // Of the samples' weight.
-  double share_cut = 0;                  // The weight of the samples that have keys on both sides.
+  double low_share = 0;                  // The low half's share of the samples' weight.
+  double share_cut = 0;                  // The share that has keys on both sides.
   bool follows_clients = false;          // Whether each node's clients use keys of their own.
 };
 

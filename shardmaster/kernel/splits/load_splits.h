@@ -27,7 +27,7 @@ struct Homes {
   };
 
   std::vector<Home> others = {};  // The best first. The shard's present place keeps one part.
-  double share_kept = 0;          // That part has at least this share of the load.
+  double share_kept = 0;          // The kept part has at least this share of the load.
   // Their idle CPU time, against the time that all nodes now spend on the shard.
   double spare = 0;
 };
