@@ -47,10 +47,8 @@ void ShardGauge::Start(paxos::Host* host) {
 ShardLoad ShardGauge::LoadOf(paxos::Group* group, bool with_samples) {
   txn::LoadMeter& meter = MachineOf(group).load();
   meter.Look(runtime::Executor::Current().Now());
-  ShardLoad load{.requests = meter.requests(),
-                 .writes = meter.writes(),
-                 .settled = meter.settled(),
-                 .recent_requests = meter.recent_requests()};
+  ShardLoad load{
+      .requests = meter.requests(), .writes = meter.writes(), .settled = meter.settled()};
   if (with_samples) load.samples = meter.AskForSamples(runtime::Executor::Current().Now());
   load.sized = HasAllRanges(group);
   if (!load.sized) return load;

@@ -55,7 +55,6 @@ void Encode(const ShardLoad& load, wire::Load* out) {
   out->set_settled(load.settled);
   out->set_sized(load.sized);
   for (const uint64_t bytes : load.range_bytes) out->add_range_bytes(bytes);
-  out->set_recent_requests(load.recent_requests);
   for (const txn::LoadSample& sample : load.samples) Encode(sample, out->add_samples());
 }
 
@@ -66,8 +65,7 @@ ShardLoad Decode(const wire::Load& in) {
                  .settled = in.settled(),
                  .sized = in.sized(),
                  .middle = in.middle(),
-                 .range_bytes = {in.range_bytes().begin(), in.range_bytes().end()},
-                 .recent_requests = in.recent_requests()};
+                 .range_bytes = {in.range_bytes().begin(), in.range_bytes().end()}};
   for (const wire::Load::Sample& sample : in.samples()) load.samples.push_back(Decode(sample));
   return load;
 }

@@ -2,7 +2,7 @@
 // knows about the data.
 //
 // The paper's placement driver moves *directories*: keys with a common prefix, which the
-// application has tagged with a named placement. Here `family_start` tells where such a prefix
+// application has tagged with a named placement. Here `layout` tells where such a prefix
 // begins, and `places` has the tags. A node derives the wishes from its tables
 // (server/sharding/table_wishes.h). A cluster without SQL can state them directly.
 //
@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/tasks/task.h"
+#include "shardmaster/kernel/key_layout.h"
 #include "shardmaster/kernel/picture.h"
 #include "storage/key_range.h"
 
@@ -41,9 +42,7 @@ struct RangeWishes {
   std::vector<storage::Key> cuts = {};
   // Keys at which the master splits, unless a shard starts there already. In any order.
   std::vector<storage::Key> due_cuts = {};
-  // Returns the nearest key at or before its argument at which a shard may start. The keys between
-  // two such keys are a *family*, which no split for size or load separates.
-  std::function<storage::Key(const storage::Key&)> family_start = std::identity();
+  KeyLayout layout = {};
 };
 
 // Returns the present wishes. It is called on the master's loop. After an error, the master decides

@@ -29,7 +29,7 @@ void AddFoundingCuts(std::vector<storage::Key>* cuts) {
 void CutBetweenFamilies(const RangeWishes& ranges, Picture::Shard* shard) {
   ShardLoad& load = shard->load;
   if (load.middle.empty()) return;
-  load.middle = ranges.family_start(load.middle);
+  load.middle = ranges.layout.family_start(load.middle);
   if (shard->keys.DividedAt(load.middle)) return;
   load.middle.clear();
   load.why_whole = "one row and its interleaved children make up half of it";
@@ -117,7 +117,7 @@ void AddWants(const wire::ShardWishes& wishes, RangeWishes ranges, runtime::Time
   const auto has_samples = [](const Picture::Shard& shard) { return !shard.load.samples.empty(); };
   if (std::ranges::any_of(picture->shards, has_samples)) picture->used = ranges.used;
   std::ranges::sort(picture->used, {}, &storage::KeyRange::start);
-  picture->family_start = ranges.family_start;
+  picture->layout = ranges.layout;
   const KeysInUse used(std::move(ranges.used));
   for (Picture::Shard& shard : picture->shards) {
     CutBetweenFamilies(ranges, &shard);

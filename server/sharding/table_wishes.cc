@@ -5,13 +5,16 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/layout/local_reads.h"
 #include "sql/engine/catalog/layout/placement_uses.h"
 #include "sql/engine/define/placements/storage_parameters.h"
+#include "sql/engine/rows/key_datum.h"
 #include "sql/engine/rows/row_family.h"
 #include "storage/key_encoding.h"
+#include "storage/key_space.h"
 
 namespace server {
 
@@ -90,6 +93,34 @@ std::vector<Picture::Place> PlacesOfTables(const wire::ShardWishes& wishes,
   return places;
 }
 
+// Returns the shortest prefix of whole columns that has these bytes, if the key has columns.
+storage::Key WholeValues(const sql::Catalog& catalog, const storage::Key& key, size_t bytes) {
+  const sql::Table* const table = catalog.FindTable(sql::TableId(storage::IdOfKey(key)));
+  if (table == nullptr) return key.substr(0, bytes);
+  for (const sql::Index& index : table->indexes) {
+    absl::string_view rest = key;
+    if (index.inverted || !absl::ConsumePrefix(&rest, sql::IndexPrefix(table->id, index.id)))
+      continue;
+    storage::KeyReader reader(rest);
+    for (const sql::IndexColumn& column : index.columns) {
+      if (key.size() - rest.size() >= bytes || column.by_extent ||
+          !sql::TakeFromKey(table->columns[column.column].type, column.order, &reader).ok()) {
+        break;
+      }
+      rest = reader.rest();
+    }
+    return key.substr(0, std::max(bytes, key.size() - rest.size()));
+  }
+  return key.substr(0, bytes);
+}
+
+shardmaster::KeyLayout LayoutOf(const std::shared_ptr<const sql::Catalog>& catalog) {
+  return {.family_start =
+              [catalog](const storage::Key& key) { return sql::FamilyStart(*catalog, key); },
+          .whole_values = [catalog](const storage::Key& key,
+                                    size_t bytes) { return WholeValues(*catalog, key, bytes); }};
+}
+
 }  // namespace
 
 Rules RulesOfTable(const wire::ShardWishes::Table& wish, Rules all) {
@@ -112,9 +143,7 @@ runtime::Task<absl::StatusOr<shardmaster::RangeWishes>> ReadTableWishes(
                                   .places = PlacesOfTables(*stored, *catalog, defaults),
                                   .apart = sql::RangesWithLocalReads(*catalog),
                                   .cuts = CutsOfTables(*catalog),
-                                  .family_start = [catalog](const storage::Key& key) {
-                                    return sql::FamilyStart(*catalog, key);
-                                  }};
+                                  .layout = LayoutOf(catalog)};
   // A standby creates a single shard for a table with split_at, so the master must split it.
   if (catalog->is_standby()) wishes.due_cuts = wishes.cuts;
   co_return wishes;

@@ -33,6 +33,11 @@ std::optional<Order> MoveByHand(Ledger* ledger, size_t shard, const Picture::Mov
                                   move.to.value()));
 }
 
+std::optional<Order> KeepMaster(Ledger* ledger, size_t shard) {
+  if (ledger->shard(shard).group == GroupId(1)) ledger->SetBusy(shard);
+  return std::nullopt;
+}
+
 template <std::optional<Order> (*Ask)(Ledger*, size_t)>
 std::optional<Order> InSmallCopies(Ledger* ledger, size_t shard) {
   return KeepCopySmall(*ledger, shard, Ask(ledger, shard));
@@ -102,6 +107,7 @@ std::vector<Order> Decide(const Picture& picture) {
   round.ForEachIdle(PlaceLead);
   round.ForEachIdle(PlacePart);
   round.ForAll(LevelLoops);
+  if (picture.keeps_master) round.ForEachIdle(KeepMaster);
   round.ForEachIdle(FollowClients);
   round.ForAll(GatherTeams);
   round.ForAll(RelieveBusyNodes);

@@ -91,6 +91,11 @@ double Demand::Shared(size_t shard) const {
   return shared;
 }
 
+double Demand::Shared(size_t shard, size_t partner) const {
+  const auto found = used_[shard].partners.find(partner);
+  return found == used_[shard].partners.end() ? 0 : found->second;
+}
+
 std::vector<std::vector<size_t>> Demand::FindTeams() const {
   // Union-find, with path halving.
   std::vector<size_t> parents(used_.size());

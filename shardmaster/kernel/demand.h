@@ -35,6 +35,8 @@ class Demand {
   bool IsMainClient(size_t shard, runtime::NodeId node) const;
   // The shard's commits with other shards, in about the last minute.
   double Shared(size_t shard) const;
+  // The same for one other shard.
+  double Shared(size_t shard, size_t partner) const;
   // Returns the teams: sets of two or more shards that are connected by frequent common commits.
   std::vector<std::vector<size_t>> FindTeams() const;
 

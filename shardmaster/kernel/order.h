@@ -45,8 +45,9 @@ struct Order {
   paxos::MemberRole role = paxos::MemberRole::kFull;
   // For kPromote: the voter that the learner is paired with, if any (PX-RECONFIG).
   paxos::ReplicaId replaced = {};
-  // For the first step of a split for load: all of its parts.
+  // For the first step of a split for load: all of its parts, and how many a transaction will use.
   std::vector<Part> parts = {};
+  double parts_used = 1;
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.

@@ -8,13 +8,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "paxos/kernel/configuration.h"
 #include "runtime/base/strong_id.h"
+#include "shardmaster/kernel/key_layout.h"
 #include "shardmaster/kernel/named_placement.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"
@@ -124,7 +124,9 @@ struct Picture {
   storage::Key system_end = {};
   // As in RangeWishes. `used` is sorted, and may be empty if no shard has samples.
   std::vector<storage::KeyRange> used = {};
-  std::function<storage::Key(const storage::Key&)> family_start = std::identity();
+  KeyLayout layout = {};
+  // SplitTrials needs this master to stay, so no load moves the leader of the first shard.
+  bool keeps_master = false;
 
   // Limits for each node (SH-PACE): the copies that it sends at a time, those that it receives,
   // and the leaders that it hands over in a round.

@@ -99,6 +99,8 @@ Homes FindHomes(const Ledger& ledger, size_t shard, const Promised& promised, si
   homes.spare /= CostEverywhere(ledger, shard);
   // SH-LEAD: a node that gave away more would attract the parts again.
   const Ledger::Node& from = ledger.node(ledger.leader(shard));
+  homes.share_local = ledger.demand().From(shard, from.id).recent /
+                      std::max(ledger.demand().Total(shard).recent, 1.0);
   if (ledger.demand().IsMainClient(shard, from.id))
     homes.share_kept = std::min(1 - (from.cpu - kCpuKept) / cost, kShareKeptMax);
   return homes;

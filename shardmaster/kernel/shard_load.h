@@ -26,8 +26,6 @@ struct ShardLoad {
   std::string why_whole = {};
   // The size of each range, or 0 until all are measured. Empty if the shard has only one.
   std::vector<uint64_t> range_bytes = {};
-  // Requests per second, in the last few seconds.
-  double recent_requests = 0;
   // Recent transactions, the oldest first. The master asks for them only if it may need a split.
   std::vector<txn::LoadSample> samples = {};
 

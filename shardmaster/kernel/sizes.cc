@@ -69,6 +69,8 @@ bool IsKept(const Picture& picture, const Key& cut) {
   });
 }
 
+bool IsOnTrial(const Picture::Shard& shard) { return !shard.parts.empty() || shard.rejoins; }
+
 bool IsKnown(const ShardLoad& load) { return load.settled && load.sized; }
 
 // Whether some of the keys have a named placement.
@@ -151,7 +153,9 @@ bool MayMergeRanges(const Picture& picture, const Picture::Shard& left,
                     const Picture::Shard& right) {
   const size_t ranges = left.keys.With(right.keys).size();
   if (ranges == 1) return true;
-  return MayJoin(picture, left) && MayJoin(picture, right) && ranges <= kShardRangesMax &&
+  // The parts of a split into sets may have more ranges, until the last two are merged.
+  const size_t most = std::max({kShardRangesMax, left.keys.size() + 1, right.keys.size() + 1});
+  return MayJoin(picture, left) && MayJoin(picture, right) && ranges <= most &&
          left.load.bytes + right.load.bytes <= picture.rules.bytes_max;
 }
 
@@ -168,7 +172,7 @@ std::optional<Order> MergeIfIdle(Ledger* ledger, size_t shard, size_t next) {
   // Such a shard adds no load to its neighbour, whose garbage collection then frees its old rows.
   const bool abandoned = right.unused && right.load.requests < idle;
   if (!(small || abandoned) || !IsKnown(right.load) || IsKept(picture, right.keys.span().start) ||
-      !left.parts.empty() || !right.parts.empty() || !ledger->IsSettled(shard) ||
+      IsOnTrial(left) || IsOnTrial(right) || !ledger->IsSettled(shard) ||
       !MayMergeRanges(picture, left, right)) {
     return std::nullopt;
   }

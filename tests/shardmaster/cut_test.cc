@@ -135,12 +135,45 @@ TEST(CutTest, ABorrowedBoundarySeparatesNoFamily) {
     return txn::LoadSample{.touches = {{RowKey(table, 5, random->Uniform(0, 999))}}};
   };
   Picture picture = Sampled(work, 1);
-  picture.family_start = [](const storage::Key& key) {
+  picture.layout.family_start = [](const storage::Key& key) {
     return TableKeys(0).Contains(key) ? key.substr(0, RowKey(0, 5).size()) : key;
   };
   const Cut cut = CutInto(4, picture);
   EXPECT_NE(PartOf(cut, RowKey(1, 5, 0)), PartOf(cut, RowKey(1, 5, 999)));
   EXPECT_EQ(PartOf(cut, RowKey(0, 5)), PartOf(cut, RowKey(0, 5, 999)));
+}
+
+TEST(CutTest, ABoundaryHasWholeValuesOfItsOwnTable) {
+  const Work work = [](Random* random) {
+    txn::LoadSample sample = TransactionOf(random->Uniform(0, 99) << 20, 1, random);
+    if (random->Chance(0.02)) sample.touches.push_back({RowKey(5, int64_t{1} << 50)});
+    return sample;
+  };
+  Picture picture = Sampled(work, 1);
+  const size_t one_value = RowKey(0, 0).size();
+  picture.layout.whole_values = [one_value](const storage::Key& key, size_t bytes) {
+    return key.substr(0, std::max(bytes, one_value));
+  };
+  const Cut cut = CutInto(2, picture);
+  for (int64_t table = 0; table < 4; ++table)
+    EXPECT_EQ(cut.parts[1].Within(TableKeys(table)).span().start.size(), one_value);
+  EXPECT_EQ(PartOf(cut, TableKeys(5).start), PartOf(cut, RowKey(5, int64_t{1} << 60)));
+}
+
+TEST(CutTest, IdlePartsWithManyRangesAreMergedAgain) {
+  Picture picture = WithTenantTables(3);
+  std::vector<std::vector<storage::KeyRange>> ranges(3);
+  for (int64_t i = 0; i < 300; ++i) ranges[i % 3].push_back({RowKey(0, i), RowKey(0, i + 1)});
+  for (uint64_t part = 1; part < 3; ++part) {
+    Picture::Shard shard = picture.shards[1];
+    shard.group = storage::GroupId(2 + part);
+    shard.keys = storage::KeySet::Of(ranges[part]);
+    picture.shards[1].keys = picture.shards[1].keys.Without(shard.keys);
+    picture.shards.push_back(shard);
+  }
+  for (Picture::Shard& shard : picture.shards) shard.load.range_bytes.resize(shard.keys.size());
+  FollowAll(&picture);
+  EXPECT_EQ(picture.shards.size(), 2);
 }
 
 TEST(CutTest, OneTableIsCutAtTheMedianOfItsRequests) {

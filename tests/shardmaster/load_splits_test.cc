@@ -114,6 +114,27 @@ TEST(LoadSplitsTest, ASplitThatLowersTheRateIsUndoneAndNotTriedSoonAgain) {
   EXPECT_THAT(cluster.Run(120), IsEmpty()) << "SH-CUT: a harmful split is repeated";
 }
 
+TEST(LoadSplitsTest, ANodeWithAllTheClientsKeepsWhatWouldCostItMoreElsewhere) {
+  const Work reads = [](Random* random) {
+    txn::LoadSample sample{.client = NodeId(1)};
+    for (int i = 0; i < 8; ++i) sample.touches.push_back({RowKey(0, random->Uniform(0, 99'999))});
+    return sample;
+  };
+  for (const Work& work : {reads, RandomTransfers(1)})
+    EXPECT_EQ(CountSplits(SaturatedCluster(6, work).Run(30)), 0);
+}
+
+TEST(LoadSplitsTest, ASplitThatLeavesItsNodeAsBusyIsUndoneByTheSameMaster) {
+  SaturatedCluster cluster(3, AnyTenants(1));
+  cluster.call_cost = 1;
+  ASSERT_GT(CountSplits(cluster.Run(20)), 0);
+  const NodeId master = cluster.picture.shards[0].leader;
+  EXPECT_EQ(CountSplits(cluster.Run(160)), 0);
+  EXPECT_EQ(cluster.picture.shards.size(), 2);
+  EXPECT_EQ(cluster.picture.shards[0].leader, master);
+  EXPECT_EQ(cluster.picture.shards[1].leader, NodeId(1));
+}
+
 TEST(LoadSplitsTest, ASplitThatRaisesTheRateStaysAlthoughItsPartsCommitTogether) {
   SaturatedCluster cluster(6, PartlyForeign);
   cluster.Run(150);

@@ -101,7 +101,6 @@ void LoadedCluster::Tick() {
 std::vector<Order> LoadedCluster::Plan() {
   Picture seen = picture;
   for (Picture::Shard& shard : seen.shards) {
-    shard.load.recent_requests = shard.load.requests;
     if (seen.nodes[shard.leader.value() - 1].load.strain != NodeLoad::Strain::kRoom)
       shard.load.samples = SampleEvenly(shard.keys, tables_);
   }

@@ -34,6 +34,7 @@ void SaturatedCluster::Serve(const txn::LoadSample& transaction, Tally* tally) {
     for (const paxos::Member& member : shard->configuration.members())
       tally->work[{member.node, shard->loop}] +=
           work * (member.node == shard->leader ? 1 : kFollowerCost);
+    if (shard->leader != transaction.client) tally->work[{transaction.client, 0}] += call_cost;
     tally->uses[transaction.client].Count(shard->group, first.group);
     shard->load.requests += static_cast<double>(part.touches.size());
     ++shard->load.writes;
@@ -56,6 +57,14 @@ void SaturatedCluster::Measure() {
     most = std::max(most, work);
   }
   rate_ = kDrawsPerRound / most;
+  const auto scale = [this](uint32_t& count) {
+    count = static_cast<uint32_t>(count * rate_ * kLoopCapacity / kDrawsPerRound /
+                                  NodeMeter::kTicksPerSecond);
+  };
+  for (auto& [node, uses] : tally.uses) {
+    for (auto& [group, count] : uses.transactions) scale(count);
+    for (auto& [pair, count] : uses.together) scale(count);
+  }
   for (size_t i = 0; i < meters_.size(); ++i) {
     for (int tick = 0; tick < kRoundSeconds * NodeMeter::kTicksPerSecond; ++tick) {
       meters_[i].Add(tally.uses[picture.nodes[i].node]);
@@ -64,7 +73,7 @@ void SaturatedCluster::Measure() {
     picture.nodes[i].load = meters_[i].Load();
   }
   for (Picture::Shard& shard : picture.shards) {
-    shard.load.recent_requests = shard.load.requests *= kLoopCapacity / most;
+    shard.load.requests *= kLoopCapacity / most;
     shard.load.writes *= kLoopCapacity / most;
     shard.load.settled = now_ - changed_at_.try_emplace(shard.group, now_).first->second >= 10;
   }

@@ -30,6 +30,8 @@ class SaturatedCluster {
   Picture picture;
   // The work of a commit in several shards, against that in one.
   double two_phase_cost = 2.5;
+  // What a remote leader adds to the work of the client's node.
+  double call_cost = 0;
 
  private:
   using Loop = std::pair<runtime::NodeId, int>;

@@ -51,7 +51,7 @@ TEST(RangeWishesTest, ACutKeepsOnlyTheShardsOfItsIdFromJoining) {
 TEST(RangeWishesTest, NoSplitSeparatesAFamily) {
   // A family shares the first letter after its id.
   RangeWishes wishes{.used = {storage::IdRange(1), storage::IdRange(2)},
-                     .family_start = [](const storage::Key& key) { return key.substr(0, 5); }};
+                     .layout = {[](const storage::Key& key) { return key.substr(0, 5); }}};
   Picture picture = WithShardPerId();
   picture.shards[0].load.middle = storage::IdPrefix(1) + "mother";
   picture.shards[1].keys = storage::KeyRange{storage::IdPrefix(2) + "m", storage::IdPrefix(3)};

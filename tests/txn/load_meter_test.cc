@@ -42,8 +42,6 @@ TEST_F(LoadMeterTest, MeasuresTheRequestRate) {
   Serve(60, 1000, [this] { Read(1); });
   EXPECT_NEAR(meter_.requests(), 1000, 20);
   EXPECT_NEAR(meter_.writes(), 250, 5);
-  Serve(10, 3000, [this] { Read(1); });
-  EXPECT_NEAR(meter_.recent_requests(), 3000, 200);
 }
 
 TEST_F(LoadMeterTest, ASampleHasAllKeysOfItsTransaction) {

@@ -11,9 +11,8 @@ using runtime::MonotonicTime;
 
 namespace {
 
-// The time constants of the moving averages.
+// The time constant of the moving averages.
 constexpr double kMemorySeconds = 10;
-constexpr double kRecentSeconds = 4;
 // The minimum time between updates of the averages. A shorter one would measure noise.
 constexpr double kLookSeconds = 0.2;
 // The weight that an average has accumulated after kMemorySeconds.
@@ -76,11 +75,6 @@ void LoadMeter::AddTouch(const KeyRange& range, bool writes, LoadSample* sample)
   ++touches_;
 }
 
-void LoadMeter::SetStride(double requests_per_second) {
-  stride_ = std::bit_floor(
-      std::max<uint64_t>(1, static_cast<uint64_t>(requests_per_second / kTouchesPerSecond)));
-}
-
 void LoadMeter::StopSampling() {
   stride_ = 0;
   samples_ = std::vector<Taken>();
@@ -89,7 +83,8 @@ void LoadMeter::StopSampling() {
 
 std::vector<LoadSample> LoadMeter::AskForSamples(MonotonicTime now) {
   asked_at_ = now;
-  SetStride(recent_requests());
+  stride_ =
+      std::bit_floor(std::max<uint64_t>(1, static_cast<uint64_t>(requests() / kTouchesPerSecond)));
   std::vector<LoadSample> samples;
   samples.reserve(samples_.size());
   for (const Taken& taken : samples_) samples.push_back(taken.sample);
@@ -98,14 +93,14 @@ std::vector<LoadSample> LoadMeter::AskForSamples(MonotonicTime now) {
 
 void LoadMeter::Restart() {
   looked_at_ = MonotonicTime::Min();
-  request_rate_ = recent_rate_ = write_rate_ = Rate();
+  request_rate_ = write_rate_ = Rate();
   StopSampling();
 }
 
 bool LoadMeter::settled() const { return request_rate_.known() >= kSettled; }
 
-void LoadMeter::Rate::Add(uint64_t count, double seconds, double memory) {
-  const double weight = 1 - std::exp(-seconds / memory);
+void LoadMeter::Rate::Add(uint64_t count, double seconds) {
+  const double weight = 1 - std::exp(-seconds / kMemorySeconds);
   sum_ += weight * (static_cast<double>(count) / seconds - sum_);
   known_ += weight * (1 - known_);
 }
@@ -120,9 +115,8 @@ void LoadMeter::Look(MonotonicTime now) {
   }
   const double seconds = Seconds(now - looked_at_);
   if (seconds < kLookSeconds) return;
-  request_rate_.Add(requests_ - requests_then_, seconds, kMemorySeconds);
-  recent_rate_.Add(requests_ - requests_then_, seconds, kRecentSeconds);
-  write_rate_.Add(writes_ - writes_then_, seconds, kMemorySeconds);
+  request_rate_.Add(requests_ - requests_then_, seconds);
+  write_rate_.Add(writes_ - writes_then_, seconds);
   requests_then_ = requests_;
   writes_then_ = writes_;
   looked_at_ = now;

@@ -50,9 +50,8 @@ class LoadMeter {
   void Look(runtime::MonotonicTime now);
   // Whether the meter has run long enough for the averages to be reliable.
   bool settled() const;
-  // Rates per second, as of the last Look(). The second has a shorter memory.
+  // Rates per second, as of the last Look().
   double requests() const { return request_rate_.value(); }
-  double recent_requests() const { return recent_rate_.value(); }
   double writes() const { return write_rate_.value(); }
   // The total since the meter was created.
   uint64_t bytes_written() const { return bytes_written_; }
@@ -64,7 +63,7 @@ class LoadMeter {
   // An exponential moving average, corrected for its start-up bias.
   class Rate {
    public:
-    void Add(uint64_t count, double seconds, double memory);
+    void Add(uint64_t count, double seconds);
     double value() const { return known_ > 0 ? sum_ / known_ : 0; }
     double known() const { return known_; }
 
@@ -81,7 +80,6 @@ class LoadMeter {
   void Sample(absl::Span<const KeyRange> ranges);
   LoadSample* BeginSample(const TransactionId& id);
   void AddTouch(const KeyRange& range, bool writes, LoadSample* sample);
-  void SetStride(double requests_per_second);
   void StopSampling();
 
   uint64_t requests_ = 0;
@@ -97,7 +95,6 @@ class LoadMeter {
   uint64_t requests_then_ = 0;
   uint64_t writes_then_ = 0;
   Rate request_rate_;
-  Rate recent_rate_;
   Rate write_rate_;
 };
 

@@ -24,8 +24,8 @@ constexpr size_t kSpansMax = 128;
 // A commit costs as much as this many reads, and each key as much as half a read.
 constexpr double kCommitWeight = 10;
 constexpr double kTouchWeight = 0.5;
-// The additional work of a transaction that writes in several parts, and of one that only reads in
-// the others, against its work in one.
+// The additional work of a transaction that writes in several parts, and that for each further part
+// in which it only reads, against its work in one.
 constexpr double kTwoPhaseWork = 1.5;
 constexpr double kFarReadWork = 0.5;
 
@@ -61,10 +61,10 @@ std::vector<SampledKeys::Span> FindSpans(const Picture& picture, Samples samples
 }
 
 SampledKeys Arrange(const Picture& picture, std::vector<SampledKeys::Span> spans, Samples samples) {
-  SampledKeys keys{.spans = std::move(spans), .samples = {}, .family_start = picture.family_start};
+  SampledKeys keys{.spans = std::move(spans), .samples = {}, .layout = &picture.layout};
   for (const LoadSample& sample : samples) {
     for (const LoadSample::Touch& touch : sample.touches) {
-      Key key = picture.family_start(touch.key);
+      Key key = picture.layout.family_start(touch.key);
       const auto next = std::ranges::upper_bound(keys.spans, key, {}, &SampledKeys::Span::prefix);
       if (next == keys.spans.begin() || !std::prev(next)->range.Contains(key)) continue;
       std::prev(next)->touches.push_back({std::move(key), keys.samples.size()});
@@ -79,7 +79,9 @@ SampledKeys HalfOf(const SampledKeys& whole, const Halves& halves, Halves::Side 
   SampledKeys half = whole;
   for (size_t index = 0; index < half.spans.size(); ++index) {
     SampledKeys::Span& span = half.spans[index];
-    (side == Halves::Side::kLow ? span.range.end : span.range.start) = halves.boundaries[index];
+    const Key& boundary = halves.boundaries[index];
+    span.was_cut |= boundary != span.range.start && boundary != span.range.end;
+    (side == Halves::Side::kLow ? span.range.end : span.range.start) = boundary;
     std::erase_if(span.touches, [&](const SampledKeys::Touch& touch) {
       return halves.sides[touch.sample] != side || !span.range.Contains(touch.key);
     });
@@ -193,6 +195,7 @@ class Forecast {
   std::vector<double> work_;
   double whole_ = 0;
   double cut_ = 0;
+  double parts_used_ = 0;
   std::map<size_t, Tie> ties_;  // By the place in Picture::used.
 };
 
@@ -202,6 +205,7 @@ Forecast::Forecast(const Picture* picture, const std::vector<KeySet>& parts, Sam
     for (const KeyRange& range : parts[part]) starts_[range.start] = part;
   }
   for (const LoadSample& sample : samples) Add(sample);
+  parts_used_ /= static_cast<double>(samples.size());
 }
 
 std::set<size_t> Forecast::PartsOf(const LoadSample::Touch& touch) const {
@@ -225,7 +229,9 @@ void Forecast::Add(const LoadSample& sample) {
   };
   whole_ += weight;
   share(written.empty() ? used : written, weight * (written.size() > 1 ? 1 + kTwoPhaseWork : 1));
-  if (used.size() > std::max<size_t>(written.size(), 1)) share(used, weight * kFarReadWork);
+  const size_t far = used.size() - std::min(used.size(), std::max<size_t>(written.size(), 1));
+  share(used, weight * kFarReadWork * static_cast<double>(far));
+  parts_used_ += static_cast<double>(used.size());
   if (used.size() < 2) return;
   cut_ += weight;
   AddTies(sample);
@@ -257,6 +263,7 @@ void Forecast::AddTo(Cut* cut) const {
   cut->work = std::reduce(work_.begin(), work_.end()) / whole_;
   cut->busiest = busiest();
   cut->share_cut = cut_ / whole_;
+  cut->parts_used = parts_used_;
   if (ties_.empty()) return;
   const auto& [span, tie] =
       *std::ranges::max_element(ties_, {}, [](const auto& one) { return one.second.weight; });

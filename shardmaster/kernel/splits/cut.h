@@ -45,6 +45,8 @@ struct Cut {
   double busiest_before = 0;
   // The share of the load whose transactions use several parts.
   double share_cut = 0;
+  // The mean number of parts that a transaction uses.
+  double parts_used = 1;
   // The table or index that leads most of them to another part, and whether they only read it.
   storage::KeyRange tie = {};
   bool reads_tie = false;

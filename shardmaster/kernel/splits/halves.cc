@@ -7,6 +7,7 @@
 #include <numeric>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 
@@ -45,6 +46,11 @@ double CostOfImbalance(double share, double wanted) {
 Key Between(const Key& low, const Key& high) {
   return high.substr(0,
                      static_cast<size_t>(std::ranges::mismatch(low, high).in2 - high.begin()) + 1);
+}
+
+// The same, but it ends with a whole value, so that users can read and name it.
+Key BoundaryBetween(const SampledKeys& keys, const Key& low, const Key& high) {
+  return keys.layout->whole_values(high, Between(low, high).size());
 }
 
 // The samples of the leading span, in the order of their middle keys there.
@@ -212,6 +218,7 @@ class Follower {
  private:
   void Assign(size_t sample, Side side);
   size_t CountAssigned(const Span& span) const;
+  Key Borrow(const Span& span, const Span& leading, const Key& tenant) const;
   Key Fit(const Span& span, const Key& borrowed) const;
   Key FitWithoutEvidence(const Span& span, const Key& borrowed) const;
 
@@ -232,6 +239,22 @@ size_t Follower::CountAssigned(const Span& span) const {
   return static_cast<size_t>(std::ranges::count_if(span.touches, [this](const Touch& touch) {
     return halves_.sides[touch.sample] != Side::kNone;
   }));
+}
+
+// Returns the boundary of the leading span for another. If that has other values in its keys, it
+// returns the end of the span that puts the samples on the same side.
+Key Follower::Borrow(const Span& span, const Span& leading, const Key& tenant) const {
+  Key borrowed = keys_.layout->family_start(span.prefix + tenant);
+  const auto is_in_lead = [&](const Touch& touch) {
+    const Key same = absl::StrCat(
+        leading.prefix, absl::StripPrefix(touch.key, span.prefix).substr(0, tenant.size()));
+    const auto next = std::ranges::lower_bound(leading.touches, same, {}, &Touch::key);
+    return next != leading.touches.end() && next->key.starts_with(same);
+  };
+  if (span.touches.empty()) return span.was_cut ? borrowed : span.range.end;
+  if (std::ranges::any_of(span.touches, is_in_lead)) return borrowed;
+  if (span.touches.back().key < borrowed) return span.range.end;
+  return span.touches.front().key < borrowed ? borrowed : span.range.start;
 }
 
 // No transaction ties this span to the others, so any boundary will do that spreads its load.
@@ -261,7 +284,8 @@ Key Follower::Fit(const Span& span, const Key& borrowed) const {
     misplaced += halves_.sides[last.sample] == Side::kLow ? -1 : 1;
     const bool is_end = next == touches.size();
     if (misplaced >= best.first || (!is_end && last.key == touches[next]->key)) continue;
-    best = {misplaced, is_end ? span.range.end : Between(last.key, touches[next]->key)};
+    best = {misplaced,
+            is_end ? span.range.end : BoundaryBetween(keys_, last.key, touches[next]->key)};
   }
   // A free boundary always fits a little better by chance.
   constexpr double kChanceShare = 0.1;
@@ -269,7 +293,7 @@ Key Follower::Fit(const Span& span, const Key& borrowed) const {
 }
 
 Halves Follower::Follow(size_t leading, const Lead& lead, size_t rank) && {
-  const Key boundary = Between(lead[rank - 1].key, lead[rank].key);
+  const Key boundary = BoundaryBetween(keys_, lead[rank - 1].key, lead[rank].key);
   halves_.boundaries[leading] = boundary;
   for (size_t i = 0; i < lead.size(); ++i)
     Assign(lead[i].sample, i < rank ? Side::kLow : Side::kHigh);
@@ -280,8 +304,8 @@ Halves Follower::Follow(size_t leading, const Lead& lead, size_t rank) && {
   const Key tenant(absl::StripPrefix(boundary, keys_.spans[leading].prefix));
   for (const auto& [evidence, index] : by_evidence) {
     const Span& span = keys_.spans[index];
-    const Key at = std::clamp(Fit(span, keys_.family_start(span.prefix + tenant)), span.range.start,
-                              span.range.end);
+    const Key at = std::clamp(Fit(span, Borrow(span, keys_.spans[leading], tenant)),
+                              span.range.start, span.range.end);
     for (const Touch& touch : span.touches)
       Assign(touch.sample, touch.key < at ? Side::kLow : Side::kHigh);
     halves_.boundaries[index] = at;

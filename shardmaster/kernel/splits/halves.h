@@ -12,11 +12,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <vector>
 
 #include "runtime/base/strong_id.h"
+#include "shardmaster/kernel/key_layout.h"
 #include "storage/key_range.h"
 
 namespace shardmaster {
@@ -33,6 +33,7 @@ struct SampledKeys {
     storage::Key prefix;
     storage::KeyRange range;          // The keys that are left of it. It may be empty.
     std::vector<Touch> touches = {};  // Sorted by key.
+    bool was_cut = false;             // Whether an earlier halving has given it a boundary.
   };
   struct Sample {
     runtime::NodeId client;
@@ -41,8 +42,7 @@ struct SampledKeys {
 
   std::vector<Span> spans;
   std::vector<Sample> samples;
-  // See RangeWishes.
-  std::function<storage::Key(const storage::Key&)> family_start;
+  const KeyLayout* layout;
 };
 
 struct Halves {

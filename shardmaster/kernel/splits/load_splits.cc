@@ -32,7 +32,8 @@ bool MayCutIntoSets(const Picture& picture, const Picture::Shard& shard) {
 }
 
 bool Pays(const Cut& cut, const Homes& homes) {
-  return cut.busiest <= kBusiestMax && cut.work - 1 <= kSpareUsedMax * homes.spare;
+  return cut.busiest + homes.share_local * (cut.work - 1) <= kBusiestMax &&
+         cut.work - 1 <= kSpareUsedMax * homes.spare;
 }
 
 std::optional<Cut> FindBestCut(const Ledger& ledger, size_t shard, const Homes& homes) {
@@ -105,7 +106,7 @@ std::map<runtime::NodeId, std::vector<storage::GroupId>> ChooseSampled(const Pic
   }
   std::multimap<double, const Picture::Shard*, std::greater<>> busiest;
   for (const Picture::Shard& shard : picture.shards) {
-    const double requests = std::max(shard.load.requests, shard.load.recent_requests);
+    const double requests = shard.load.requests;
     const bool is_large =
         2 * shard.load.bytes > picture.rules.bytes_max && requests >= kRequestsMin;
     const double share = loaded.contains(shard.leader) ? kSplitShare : 1;
@@ -138,6 +139,7 @@ std::optional<Order> SplitForLoad(const Ledger& ledger, size_t shard, Homes home
                                    " requests a second; it gets ", parts.size(), " parts, and ",
                                    Percent(cut->share_cut), " of its load will use several"));
   order.parts = std::move(parts);
+  order.parts_used = cut->parts_used;
   return order;
 }
 
@@ -155,11 +157,12 @@ std::string WhyNoSplitPays(const Ledger& ledger, size_t shard, Homes homes) {
     return absl::StrCat(Percent(hottest),
                         " of its requests are for one key, so a split would not spread the load");
   }
-  return absl::StrCat(Percent(cut->share_cut), " of its load would use both halves of the best ",
-                      "cut, mostly through ", txn::PrintKeys(cut->tie),
-                      cut->reads_tie ? "; it is seldom written, so local_reads would help"
-                                     : "; it would help if the keys of a transaction all began "
-                                       "with the same value, such as a tenant's id");
+  return absl::StrCat(Percent(cut->share_cut),
+                      " of its load would use both halves of the best cut, ",
+                      "mainly because its transactions use ", txn::PrintKeys(cut->tie),
+                      cut->reads_tie ? "; that is seldom written, so local_reads would help"
+                                     : "; it would help if all keys of a transaction began with "
+                                       "one ascending value, such as a tenant's id");
 }
 
 std::optional<Order> SplitNear(const Ledger& ledger, size_t shard, const storage::Key& near) {

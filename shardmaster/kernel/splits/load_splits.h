@@ -30,6 +30,9 @@ struct Homes {
   double share_kept = 0;          // The kept part has at least this share of the load.
   // Their idle CPU time, against the time that all nodes now spend on the shard.
   double spare = 0;
+  // The share of the shard's transactions whose clients are at the busy node. That node has to do
+  // their added work too.
+  double share_local = 0;
 };
 
 // Returns the shards that may soon need a split, and so need samples. They are few for each leader.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/demand.h"
+#include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
 namespace {
@@ -19,9 +20,11 @@ using storage::KeySet;
 constexpr Duration kTrialQuiet = std::chrono::seconds(10);
 // Placing the parts ends after this time, and so does joining them.
 constexpr Duration kPhaseMax = std::chrono::minutes(10);
-// A split has failed if less than this share of the rate is left, and its parts commit together in
-// this share of their transactions. Without common commits, the load itself has fallen.
-constexpr double kRateKeptMin = 0.95;
+// A split has failed if it has gained less than this share of the rate, and one of its nodes is
+// within this share of the former load. It has also failed if it has lost as much, and its parts
+// commit together in kTogetherMin of their transactions. Otherwise the clients want no more.
+constexpr double kRateMargin = 0.05;
+constexpr double kCpuMargin = 0.05;
 constexpr double kTogetherMin = 0.1;
 
 Duration BarAfter(int failures) {
@@ -61,26 +64,46 @@ std::vector<Part> PartsIn(std::vector<Part> parts, const Picture::Shard& shard) 
   return parts;
 }
 
-bool CommitTogether(const Picture& picture, const std::vector<Picture::Shard*>& shards) {
-  const Demand demand(&picture);
-  return std::ranges::any_of(shards, [&](const Picture::Shard* shard) {
-    const auto index = static_cast<size_t>(shard - picture.shards.data());
-    return demand.Shared(index) >=
-           std::max(kEvidenceMin, kTogetherMin * demand.Total(index).minute);
-  });
+double CpuOf(const Picture& picture, runtime::NodeId node) {
+  const auto found = std::ranges::find(picture.nodes, node, &Picture::Node::node);
+  return found == picture.nodes.end() ? 0 : found->load.cpu;
 }
 
 }  // namespace
 
+bool SplitTrials::HasFailed(const Picture& picture, const Shards& shards, Trial* trial) {
+  const Demand demand(&picture);
+  const auto index = [&picture](const Picture::Shard* shard) {
+    return static_cast<size_t>(shard - picture.shards.data());
+  };
+  double transactions = 0;
+  double cpu = CpuOf(picture, trial->node);
+  bool together = false;
+  for (const Picture::Shard* const shard : shards) {
+    const Demand::Use use = demand.Total(index(shard));
+    transactions += use.recent / trial->parts_used;
+    cpu = std::max(cpu, CpuOf(picture, shard->leader));
+    double shared = 0;
+    for (const Picture::Shard* const other : shards)
+      shared += demand.Shared(index(shard), index(other));
+    together |= shared >= std::max(kEvidenceMin, kTogetherMin * use.minute);
+  }
+  if (!demand.complete() || trial->transactions < kEvidenceMin) return false;
+  const double gain = transactions / trial->transactions - 1;
+  trial->verdict =
+      absl::StrCat("the split did not pay: its parts serve ", std::lround(100 * (1 + gain)),
+                   " % of the transactions that the whole shard served");
+  return (gain < kRateMargin && cpu >= trial->cpu - kCpuMargin) ||
+         (gain < -kRateMargin && together);
+}
+
 SplitTrials::Phase SplitTrials::Judge(MonotonicTime now, const Picture& picture,
                                       const Shards& shards, Trial* trial) {
   uint64_t state = 0;
-  double requests = 0;
   bool measured = HaveAll(shards, trial->keys);
   for (const Picture::Shard* const shard : shards) {
     state = 31 * state + shard->generation + shard->configured_at.value() + shard->leader.value() +
             static_cast<uint64_t>(shard->loop);
-    requests += shard->load.requests;
     // A learner may be copying for long, without a change.
     measured &= shard->load.settled && !shard->scattered &&
                 std::ranges::none_of(shard->configuration.members(), &paxos::Member::learner) &&
@@ -90,13 +113,9 @@ SplitTrials::Phase SplitTrials::Judge(MonotonicTime now, const Picture& picture,
   const bool is_late = now - trial->since >= kPhaseMax;
   if (!measured) return is_late ? Phase::kOver : Phase::kTried;
   if (!is_late && now - trial->changed_at < kTrialQuiet) return Phase::kTried;
-  if (requests >= kRateKeptMin * trial->requests || !CommitTogether(picture, shards))
-    return Phase::kOver;
+  if (!HasFailed(picture, shards, trial)) return Phase::kOver;
   ++trial->failures;
-  trial->verdict =
-      absl::StrCat("the split did not pay: its parts serve ", std::lround(requests),
-                   " requests a second, and the whole shard served ", std::lround(trial->requests));
-  return Phase::kUndone;
+  return picture.range_sets ? Phase::kUndone : Phase::kBarred;
 }
 
 void SplitTrials::Advance(MonotonicTime now, const Picture& picture, const Shards& shards,
@@ -142,6 +161,11 @@ void SplitTrials::Review(MonotonicTime now, Picture* picture) {
     }
     Advance(now, *picture, shards, &trial);
     Mark(now, trial, shards);
+    // A bar matters less than relief for a first shard that is busy itself.
+    const bool runs = trial.phase == Phase::kTried || trial.phase == Phase::kUndone;
+    const bool bars = std::ranges::any_of(shards, &Picture::Shard::stays_whole);
+    picture->keeps_master |= runs || (bars && picture->shards.front().load.requests <
+                                                  kSplitShare * picture->requests_max);
   }
   std::erase_if(trials_, [](const Trial& trial) { return trial.phase == Phase::kOver; });
 }
@@ -152,12 +176,17 @@ void SplitTrials::Begin(MonotonicTime now, const Picture& picture,
     if (order.parts.empty()) continue;
     const Picture::Shard& whole =
         *std::ranges::find(picture.shards, order.group, &Picture::Shard::group);
-    Trial trial{.keys = whole.keys,
-                .parts = order.parts,
-                .requests = whole.load.recent_requests,
-                .wishes = WishesIn(picture, whole.keys),
-                .since = now,
-                .changed_at = now};
+    Trial trial{
+        .keys = whole.keys,
+        .parts = order.parts,
+        .transactions =
+            Demand(&picture).Total(static_cast<size_t>(&whole - picture.shards.data())).recent,
+        .node = whole.leader,
+        .cpu = CpuOf(picture, whole.leader),
+        .parts_used = order.parts_used,
+        .wishes = WishesIn(picture, whole.keys),
+        .since = now,
+        .changed_at = now};
     std::erase_if(trials_, [&trial](const Trial& earlier) {
       if (!Overlap(earlier.keys, trial.keys)) return false;
       trial.failures = std::max(trial.failures, earlier.failures);

@@ -1,11 +1,12 @@
 // SplitTrials: remembers each split for load until it has been measured, and has it undone if it
-// has lowered the rate (SH-CUT).
+// has not paid (SH-CUT).
 //
 // Call Review() on every picture before passing it to Decide(), and Begin() with the orders. While
 // a split is on trial, no other rule moves its leaders or merges its parts. A split that was undone
 // is not tried again for a time, which grows with each failure.
 //
-// A new master knows no trials. The parts then stay, and the rules for all shards place them.
+// No load moves the master while it has trials, but a failure may. The new one knows none. The
+// parts then stay, and the rules for all shards place them.
 //
 // Cost:        for each trial, a comparison with each shard.
 // Concurrency: no synchronization.
@@ -33,7 +34,12 @@ class SplitTrials {
   struct Trial {
     storage::KeySet keys;
     std::vector<Part> parts;
-    double requests = 0;               // A second, before the split.
+    // The state before the split: the transactions of ten seconds, and the load of the leader's
+    // node.
+    double transactions = 0;
+    runtime::NodeId node;
+    double cpu = 0;
+    double parts_used = 1;             // By a transaction, as predicted.
     std::vector<storage::Key> wishes;  // The boundaries that users wanted in the keys.
     int failures = 0;                  // Including those of earlier trials with these keys.
     Phase phase = Phase::kTried;
@@ -48,6 +54,7 @@ class SplitTrials {
                       Trial* trial);
   static Phase Judge(runtime::MonotonicTime now, const Picture& picture, const Shards& shards,
                      Trial* trial);
+  static bool HasFailed(const Picture& picture, const Shards& shards, Trial* trial);
   static void Mark(runtime::MonotonicTime now, const Trial& trial, const Shards& shards);
 
   std::vector<Trial> trials_;
