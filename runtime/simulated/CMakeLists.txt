@@ -5,6 +5,7 @@ add_floor(
     links.cc
     message_stream.cc
     node_world.cc
+    processor.cc
     recorder.cc
     scheduler.cc
     simulated_blocking.cc

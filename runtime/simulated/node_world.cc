@@ -8,6 +8,7 @@
 #include "runtime/base/check.h"
 #include "runtime/levels/cluster_level.h"
 #include "runtime/metrics/metrics.h"
+#include "runtime/simulated/processor.h"
 #include "runtime/simulated/simulated_blocking.h"
 #include "runtime/simulated/simulated_env.h"
 #include "runtime/simulated/simulated_experiments.h"
@@ -25,7 +26,8 @@ enum class Stream : uint64_t {
   kLoop,
   kDisk,
   kDatagrams,
-  kBlocking
+  kBlocking,
+  kProcessor
 };
 
 uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t index = 0) {
@@ -76,7 +78,9 @@ NodeWorld::NodeWorld(Universe* universe, NodeId node, NodeOptions options, uint6
       time_daemon_(&universe->recorder(), node, &clock_, options_.time_daemon,
                    StreamSeed(seed, Stream::kTimeDaemon)),
       disk_(&universe->recorder(), node, options_.disk, StreamSeed(seed, Stream::kDisk)),
-      datagram_host_(&universe->scheduler(), node, StreamSeed(seed, Stream::kDatagrams)) {
+      datagram_host_(&universe->scheduler(), node, StreamSeed(seed, Stream::kDatagrams)),
+      processor_(std::make_unique<Processor>(&universe->recorder(),
+                                             StreamSeed(seed, Stream::kProcessor))) {
   CHECK_GT(options_.loops, 0);
   CHECK_GT(options_.blocking_threads, 0);
   // Runs LevelDB's background work for code that calls LevelDB outside Blocking.
@@ -104,10 +108,16 @@ runtime::Random& NodeWorld::random() {
   return static_cast<SimulatedExecutor&>(runtime::Executor::Current()).random();
 }
 
-runtime::ProcessorTime NodeWorld::ReadProcessorTime() {
-  for (const auto& loop : alive().loops) processor_time_ += loop->TakeItemCount() * item_cost_;
-  return {.used = processor_time_};
+runtime::ProcessorTime NodeWorld::ReadProcessorTime(int loops) {
+  CHECK_LE(loops, options_.loops);
+  runtime::ProcessorTime time = processor_->Read();
+  for (int i = 0; i < loops; ++i) {
+    time.loops.push_back(alive().loops[static_cast<size_t>(i)]->used());
+  }
+  return time;
 }
+
+void NodeWorld::SetItemCost(Duration cost) { processor_->SetItemCost(cost); }
 
 void NodeWorld::Crash() {
   universe_.BetweenEvents([this] { CrashNow(); });
@@ -153,6 +163,7 @@ void NodeWorld::Start() {
   Record("start");
   clock_.Wake();
   incarnation_ = std::make_unique<Incarnation>(this, ++incarnations_);
+  processor_->Attach(&incarnation_->metrics);
   if (!options_.program) return;
   loop(0).Post([this] { incarnation_->program = options_.program(*this); });
 }
@@ -164,7 +175,7 @@ std::vector<std::unique_ptr<SimulatedExecutor>> NodeWorld::MakeLoops(uint64_t in
     const uint64_t id = uint64_t{node_.value()} << 40 | index;
     loops.push_back(std::make_unique<SimulatedExecutor>(&universe_.scheduler(), node_, id,
                                                         StreamSeed(seed_, Stream::kLoop, index),
-                                                        monotonic_start_));
+                                                        monotonic_start_, processor_.get()));
   }
   return loops;
 }
@@ -182,6 +193,7 @@ void NodeWorld::CrashNow() {
   dying.loops[0]->Do([&dying] { dying.program.reset(); });
   for (auto& loop : dying.loops) loop->DropPosted();
   paused_ = false;
+  processor_->Attach(nullptr);
   incarnation_.reset();
   disk_.Crash();
 }

@@ -1,8 +1,8 @@
 // NodeWorld: one simulated machine, and the World of the program that runs on it.
 //
-// The machine (clocks, time daemon, disk, network links) persists across restarts of the program.
-// Each run of the program is an incarnation, with its own event loops, network endpoint, file
-// handles and metrics:
+// The machine (processor, clocks, time daemon, disk, network links) persists across restarts of the
+// program. Each run of the program is an incarnation, with its own event loops, network endpoint,
+// file handles and metrics:
 //
 //   AddNode -> [running <-> paused] -- Crash --> down -- Restart --> [running <-> paused] ...
 //
@@ -33,6 +33,7 @@
 
 namespace simulated {
 
+class Processor;
 class Universe;
 
 // The program that a node runs. Each incarnation creates and destroys it on loop(0).
@@ -77,10 +78,10 @@ class NodeWorld final : public runtime::World {
   runtime::ClusterLevel& level() override;
   runtime::Random& random() override;
 
-  // The machine has one core, and each item that a loop runs is charged the same cost. The charge
-  // delays nothing, so a high cost makes a node look busy without slowing it.
-  runtime::ProcessorTime ReadProcessorTime();
-  void SetItemCost(Duration cost) { item_cost_ = cost; }
+  // The time that processor() has charged, with the times of the first `loops` loops.
+  runtime::ProcessorTime ReadProcessorTime(int loops);
+  // Without a budget, a high cost makes a node look busy without slowing it.
+  void SetItemCost(Duration cost);
 
   // Fault injection.
   void Crash();
@@ -100,6 +101,7 @@ class NodeWorld final : public runtime::World {
   // The running program. Null while the node is down and until loop(0) has run the factory.
   NodeProgram* program() const;
 
+  Processor& processor() { return *processor_; }
   ClockModel& clock() { return clock_; }
   SimulatedTimeDaemon& time_daemon() { return time_daemon_; }
   SimulatedDisk& disk() { return disk_; }
@@ -127,8 +129,7 @@ class NodeWorld final : public runtime::World {
   SimulatedTimeDaemon time_daemon_;
   SimulatedDisk disk_;
   DatagramHost datagram_host_;
-  Duration item_cost_ = std::chrono::microseconds(1);
-  Duration processor_time_{};
+  const std::unique_ptr<Processor> processor_;
   uint64_t incarnations_ = 0;
   bool paused_ = false;
   std::unique_ptr<Incarnation> incarnation_;  // Null while the node is down.

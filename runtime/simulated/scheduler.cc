@@ -45,7 +45,7 @@ void Scheduler::Unlist(SimulatedExecutor* executor) {
 }
 
 bool Scheduler::AnyCanRun() {
-  // A destroyed runnable leaves its queue without notifying the scheduler.
+  // Neither a destroyed runnable nor a spent budget notifies the scheduler.
   for (size_t i = ready_.size(); i-- > 0;) {
     if (!ready_[i]->can_run()) Unlist(ready_[i]);
   }

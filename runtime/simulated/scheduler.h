@@ -1,8 +1,9 @@
 // Scheduler: chooses and runs the events of a universe, one at a time.
 //
-// Rule:        while any executor has ready work, a random one of them runs one item. Otherwise
-//              time jumps to the next timer or scheduled event, and one event that is due then
-//              runs. The seed determines all random choices.
+// Rule:        while any executor has ready work and the CPU time for it, a random one of them runs
+//              one item. Otherwise time jumps to the next timer, scheduled event or end of a wait
+//              for CPU time, and one event that is due then runs. The seed determines all random
+//              choices.
 // Concurrency: one thread. Step() does not nest.
 #ifndef RUNTIME_SIMULATED_SCHEDULER_H_
 #define RUNTIME_SIMULATED_SCHEDULER_H_

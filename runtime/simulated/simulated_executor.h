@@ -5,6 +5,8 @@
 //              another node's time or for true time. It does not drift. Clock code must read the
 //              node's oscillator (ClockModel), which does. Like CLOCK_MONOTONIC, Now() does not
 //              count the time for which the machine was suspended.
+// CPU time:    a node's loop pays for its work (processor.h). Under a budget, ready work and due
+//              timers wait until it has paid, and ReadyLast() gathers as on a real loop.
 // Crash:       Crash() destroys the suspended tasks, and DropPosted() then discards the posted
 //              work. The executor itself is destroyed with the incarnation.
 #ifndef RUNTIME_SIMULATED_SIMULATED_EXECUTOR_H_
@@ -26,14 +28,18 @@
 
 namespace simulated {
 
+class Processor;
 class Scheduler;
 
 class SimulatedExecutor final : public runtime::Executor, public runtime::Borrowable {
  public:
   // `id` identifies the executor in the hash. `start` is the value of Now() at virtual time zero.
-  SimulatedExecutor(Scheduler* scheduler, NodeId node, uint64_t id, uint64_t seed, Duration start);
+  // Without a `processor`, its work is free.
+  SimulatedExecutor(Scheduler* scheduler, NodeId node, uint64_t id, uint64_t seed, Duration start,
+                    Processor* processor = nullptr);
   ~SimulatedExecutor() override;
 
+  void ReadyLast(runtime::Runnable& runnable) override;
   void Post(absl::AnyInvocable<void()> work) override;
   bool TryBorrow(absl::FunctionRef<void()> work) override;
   MonotonicTime Now() override;
@@ -43,6 +49,8 @@ class SimulatedExecutor final : public runtime::Executor, public runtime::Borrow
   runtime::Random& random() { return random_; }
   // Returns the number of items that have run since the last call.
   int64_t TakeItemCount() { return std::exchange(items_, 0); }
+  // The CPU time that this loop has paid.
+  Duration used() const { return used_; }
 
   // Calls `work` as if this executor ran it.
   template <typename Work>
@@ -74,13 +82,21 @@ class SimulatedExecutor final : public runtime::Executor, public runtime::Borrow
   void BecameReady() override;
   uint64_t TimerTie() override { return ties_.Next(); }
 
-  bool can_run() const { return !paused_ && has_ready(); }
-  // The virtual time of the next timer. MonotonicTime::Max() if there is none, or while paused.
+  bool has_work() const { return has_ready() || !gathering_.empty(); }
+  bool has_budget() const;
+  // The virtual time from which the budget lets this loop run. Requires has_budget().
+  MonotonicTime FreeAt() const;
+  bool can_run() const;
+  // The virtual time of the next timer, or of work that waits for the budget. MonotonicTime::Max()
+  // if there is none, or while paused.
   MonotonicTime NextDue() const;
   void RunNext();
   void FireDue();
+  // Pays for `items`, and for what the node has counted since its last payment.
+  void Pay(int items);
 
   Scheduler* const scheduler_;
+  Processor* const processor_;
   const NodeId node_;
   const uint64_t id_;
   Duration start_;
@@ -88,6 +104,10 @@ class SimulatedExecutor final : public runtime::Executor, public runtime::Borrow
   // Breaks timer ties. A separate stream, so that timers do not change the program's random draws.
   runtime::Random ties_;
   int64_t items_ = 0;
+  Duration used_{};
+  MonotonicTime paid_at_;         // In virtual time.
+  ReadyQueue gathering_;          // The work that ReadyLast() has deferred.
+  MonotonicTime gathering_ends_;  // In virtual time.
   bool paused_ = false;
   std::optional<MonotonicTime> suspended_since_;  // In virtual time.
   size_t ready_position_ = kNotReady;             // The index in the scheduler's ready list.

@@ -97,6 +97,13 @@ SimulatedNetwork::SimulatedNetwork(Wire* wire, NodeId self, uint64_t incarnation
       clocks_(*clocks),
       without_handler_(metrics->GetCounter("isochron_messages_without_handler_total",
                                            "One-way messages of a kind that nobody takes", {})),
+      calls_(metrics->GetCounter("isochron_calls_total", "Calls made to other nodes", {})),
+      calls_served_(metrics->GetCounter("isochron_calls_served_total",
+                                        "Calls from other nodes given to a handler", {})),
+      messages_sent_(metrics->GetCounter("isochron_messages_sent_total",
+                                         "One-way messages put on the wire", {})),
+      messages_received_(metrics->GetCounter("isochron_messages_received_total",
+                                             "One-way messages that arrived", {})),
       first_loop_(*first_loop) {
   wire_.Attach(self_, this);
 }
@@ -112,6 +119,7 @@ Task<absl::StatusOr<std::string>> SimulatedNetwork::Call(NodeId peer, std::strin
   if (!wire_.Knows(peer)) {
     co_return absl::NotFoundError(absl::StrCat("node ", peer.value(), " is not known here"));
   }
+  if (peer != self_) calls_.Add();
   OutgoingCall call(this, peer);
   const MonotonicTime asked = clocks_.Raw();
   SendRequest(call.key(), peer, method, std::move(request), timeout);
@@ -163,7 +171,9 @@ absl::Status SimulatedNetwork::Send(NodeId peer, runtime::MessageKind kind, std:
   if (!wire_.Knows(peer)) {
     return absl::NotFoundError(absl::StrCat("node ", peer.value(), " is not known here"));
   }
-  return StreamTo(peer)->Send(kind, std::move(payload));
+  absl::Status queued = StreamTo(peer)->Send(kind, std::move(payload));
+  if (queued.ok() && peer != self_) messages_sent_.Add();
+  return queued;
 }
 
 Task<absl::Status> SimulatedNetwork::Writable(NodeId peer) {
@@ -306,6 +316,7 @@ void SimulatedNetwork::RequestArrived(CallKey key, std::string method, std::stri
         Observe(key.caller, stamp, std::nullopt);
         const auto call = served_calls_.find(key);
         if (call == served_calls_.end()) return;
+        if (key.caller != self_) calls_served_.Add();
         call->second->Start(std::move(request), deadline - wire_.scheduler().now());
       });
 }
@@ -369,6 +380,7 @@ void SimulatedNetwork::BatchArrived(NodeId sender, runtime::ClockStamp stamp,
         recorder.Trace(self_, absl::StrCat("recv kind=", message.kind.value(), " from n",
                                            sender.value(), " ", message.payload.size(), "B"));
       }
+      if (sender != self_) messages_received_.Add();
       if (judge) Observe(sender, stamp, std::nullopt);
       if (receiver->registered) receiver->handler(sender, std::move(message.payload));
     });

@@ -113,6 +113,11 @@ class SimulatedNetwork final : public runtime::Network {
   const NetworkLimits limits_;
   runtime::Clocks& clocks_;
   runtime::Counter& without_handler_;
+  // As on a real node, these leave out what a node sends to itself.
+  runtime::Counter& calls_;
+  runtime::Counter& calls_served_;
+  runtime::Counter& messages_sent_;
+  runtime::Counter& messages_received_;
   SimulatedExecutor& first_loop_;
   runtime::ClockStamper* stamper_ = nullptr;
   bool paused_ = false;

@@ -60,7 +60,7 @@ ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* worl
       options_(std::move(options)),
       scope_(world->loop(0)) {
   options_.front.database.workspace = &workspace_;
-  if (!options_.front.database.compute_time)
+  if (!founding_.keeps_options && !options_.front.database.compute_time)
     options_.front.database.compute_time = [world] { return DrawComputeTime(world); };
   options_.gateway.scratch = &scratch_;
   scope_.Spawn(Main());
@@ -121,8 +121,8 @@ Task<absl::Status> ServerNode::Open() {
   options.self.zone = options.self.region.empty() ? absl::StrCat("zone ", machine.value() % 3)
                                                   : options.self.region;
   // Tables in different shards put more of the protocol to the test.
-  options.front.database.spread_tables = universe_.seed() % 4 != 0;
-  options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
+  if (!founding_.keeps_options) options.front.database.spread_tables = universe_.seed() % 4 != 0;
+  options.master.processor_time = [this] { return world_.ReadProcessorTime(options_.shard_loops); };
   node_ = std::make_unique<server::Node>(
       &world_, std::make_unique<SimulatedSource>(&world_, founding_.epsilon_min), std::move(data),
       std::move(options));
@@ -177,6 +177,8 @@ bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
   const auto drawn = static_cast<size_t>(universe_.random().Uniform(0, std::ssize(databases) - 1));
   std::erase_if(lines_, [](const auto& one) { return one.expired(); });
   lines_.push_back(line);
+  line->requests = &world_.metrics().GetCounter("isochron_simulated_requests_total",
+                                                "Requests of simulated SQL clients", {});
   sessions_->Spawn(ServeOnLoopOf(databases[drawn], std::move(line)));
   return true;
 }

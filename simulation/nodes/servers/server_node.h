@@ -33,6 +33,8 @@ struct ServerFounding {
   // Another cluster shares the universe. The invariants on locks watch only that one.
   bool is_second = false;
   runtime::Duration epsilon_min{};  // No node's clock has a smaller epsilon.
+  // The nodes keep `spread_tables` and `compute_time` of their options, which are otherwise drawn.
+  bool keeps_options = false;
   // For nodes that run another release than this build's.
   struct Releases {
     runtime::Release installed;  // The next start tries this one.

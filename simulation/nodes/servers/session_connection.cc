@@ -133,6 +133,7 @@ Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> li
     line->question = {};
     ResultKeeper results(&session, std::exchange(line->copy_data, std::nullopt));
     ++line->questions;
+    if (line->requests != nullptr) line->requests->Add();
     line->running = true;
     const absl::Status done = co_await session.Run(std::move(text), &results);
     CHECK_EQ(sql::InternalErrorCount(), 0u) << "a statement broke an invariant: " << done;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/tasks/task.h"
@@ -36,6 +37,7 @@ struct SessionLine {
   std::optional<std::string> copy_data;  // For a COPY FROM STDIN in the next question.
   simulated::Completion<std::string> question;
   simulated::Completion<Answer> answer;
+  runtime::Counter* requests = nullptr;  // The node's count of all questions, if it keeps one.
   // Null while no session is attached.
   sql::Session* session = nullptr;
   runtime::Executor* session_loop = nullptr;
