@@ -180,7 +180,8 @@ TEST_F(ProcessorTest, CallsAndMessagesCostBothEndsButNothingWithinANode) {
   constexpr runtime::MessageKind kPaidKind(1);
   std::vector<runtime::Network::Registration> registrations;
   for (NodeWorld* const one : {&node_, &peer}) {
-    registrations.push_back(one->network().Receive(kPaidKind, &one->loop(0), [](auto...) {}));
+    registrations.push_back(
+        one->network().Receive(kPaidKind, &one->loop(0), [](const auto&...) {}));
     registrations.push_back(one->network().Serve("/echo", &one->loop(0), EchoForCosts));
   }
   runtime::TaskScope scope(node_.loop(0));
