@@ -107,9 +107,9 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 
 // Release 0.4.0.
 constexpr std::array kFeaturesOfLevel4 = {
-    feature::kOidRebuilds,   feature::kCorrectedResults, feature::kTrackingPrivilege,
-    feature::kCheckFindings, feature::kClusterTime,      feature::kMeasuredRecall,
-    feature::kEntryBounds,
+    feature::kOidRebuilds,   feature::kCorrectedResults,  feature::kTrackingPrivilege,
+    feature::kCheckFindings, feature::kClusterTime,       feature::kMeasuredRecall,
+    feature::kEntryBounds,   feature::kNotificationMarks,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

@@ -10,6 +10,7 @@ add_floor(
           scenarios/forward_scenario.cc scenarios/history_scenario.cc scenarios/ids_scenario.cc
           scenarios/isolation_scenarios.cc scenarios/jobs_scenario.cc scenarios/liveness_scenario.cc
           scenarios/load_scenario.cc scenarios/local_reads_scenario.cc
+          scenarios/notify_scenario.cc
           scenarios/passing_faults_scenario.cc scenarios/regions_scenario.cc
           scenarios/replay_scenario.cc scenarios/scenarios.cc scenarios/sql_scenarios.cc
           scenarios/standby_scenario.cc scenarios/stream_scenario.cc

@@ -64,7 +64,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         truetime-leap cluster-time truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
-        sql-across sql-overload sql-ids
+        sql-across sql-overload sql-ids sql-notify
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
         sql-subscription sql-standby sql-routes sql-thresholds
@@ -121,7 +121,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
     set(first 1-5 1)
     set(more 6-40 4)
-  elseif(scenario MATCHES "^sql-(subscription|local-reads|cut-off|across|overload|ids)$")
+  elseif(scenario MATCHES "^sql-(subscription|local-reads|cut-off|across|overload|ids|notify)$")
     set(first 1-3 1)
     set(more 4-20 2)
   elseif(scenario MATCHES "^(sql-regions|witnesses)$")  # Up to ten seconds for each seed.

@@ -41,6 +41,7 @@ Scenario SqlStandbyScenario();
 Scenario SqlScheduleScenario();
 Scenario SqlCutOffScenario();
 Scenario SqlIdsScenario();
+Scenario SqlNotifyScenario();
 Scenario SqlLocalReadsScenario();
 Scenario SqlUpgradeScenario();
 

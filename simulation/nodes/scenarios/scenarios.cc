@@ -46,6 +46,7 @@ std::vector<Scenario> SqlScenarios() {
         "steered.sql.wait.removal"}},
       SqlLoadScenario(),
       SqlIdsScenario(),
+      SqlNotifyScenario(),
       {"sql-replay",
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,

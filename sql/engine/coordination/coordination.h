@@ -18,7 +18,7 @@ class Coordination {
                NodeLiveness* liveness)
       : sequences_(world, truetime, gateway),
         advisory_locks_(world, truetime, gateway, liveness),
-        notifications_(gateway) {}
+        notifications_(world, truetime, gateway) {}
 
   runtime::Task<void> Close() {
     co_await sequences_.Close();

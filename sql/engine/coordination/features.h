@@ -14,6 +14,9 @@ inline constexpr Feature kSequenceRecalls{Level::k2, "the recall of a sequence's
 inline constexpr Feature kLateReleases{Level::k3, "the late release of an advisory lock"};
 inline constexpr Feature kReservationsAtLeader{Level::k3, "a reservation for another node"};
 
+// Release 0.4.0.
+inline constexpr Feature kNotificationMarks{Level::k4, "notifications without a counter"};
+
 }  // namespace runtime::feature
 
 #endif  // SQL_ENGINE_COORDINATION_FEATURES_H_

@@ -1,88 +1,37 @@
 #include "sql/engine/coordination/notification_log.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
 #include "runtime/tasks/run_on.h"
 #include "runtime/tasks/sleep.h"
-#include "sql/engine/catalog/key_space.h"
+#include "runtime/world/world.h"
+#include "sql/engine/coordination/notification_store.h"
 #include "sql/engine/types/error.h"
-#include "storage/coding.h"
-#include "storage/key_encoding.h"
-#include "txn/gateway/snapshots/range_reader.h"
+#include "truetime/truetime.h"
 
 namespace sql {
 
 using runtime::Task;
+using runtime::Timestamp;
 
 namespace {
 
 constexpr runtime::Duration kLogPollEvery = std::chrono::milliseconds(25);
+// A large window is delivered in parts of about this size, so that the loops can do other work.
+constexpr size_t kMessagesPerDelivery = 10'000;
 
-storage::Key LogCounterKey() { return SystemPrefix(SystemRows::kNotifications); }
-storage::Key LogEntryKey(uint64_t number) { return SystemKey(SystemRows::kNotifications, number); }
-
-absl::StatusOr<uint64_t> DecodeLogCounter(const std::optional<std::string>& row) {
-  if (!row) return 0;
-  storage::Decoder record(*row);
-  const uint64_t number = record.TakeVarint();
-  RETURN_IF_ERROR(record.Finish("the counter of notifications"));
-  return number;
-}
-
-std::string EncodeLogEntry(const NotificationEntry& entry) {
-  std::string bytes;
-  storage::AppendVarint(entry.number, &bytes);
-  storage::AppendVarint(entry.database, &bytes);
-  storage::AppendFixed32(entry.node, &bytes);
-  storage::AppendFixed32(static_cast<uint32_t>(entry.process_id), &bytes);
-  for (const auto& message : entry.messages) {
-    storage::AppendBytes(message->channel, &bytes);
-    storage::AppendBytes(message->payload, &bytes);
-  }
-  return bytes;
-}
-
-absl::StatusOr<NotificationEntry> DecodeLogEntry(absl::string_view bytes) {
-  storage::Decoder record(bytes);
-  NotificationEntry entry{.number = record.TakeVarint(),
-                          .database = record.TakeVarint(),
-                          .node = record.TakeFixed32(),
-                          .process_id = static_cast<int32_t>(record.TakeFixed32())};
-  while (!record.at_end() && !record.failed()) {
-    NotificationEntry::Message message{std::string(record.TakeBytes()),
-                                       std::string(record.TakeBytes())};
-    entry.messages.push_back(
-        std::make_shared<const NotificationEntry::Message>(std::move(message)));
-  }
-  RETURN_IF_ERROR(record.Finish("the notifications of a transaction"));
-  return entry;
-}
+Task<absl::Status> AwaitLogEvent(runtime::Event* event) { co_return co_await event->Wait(); }
 
 }  // namespace
 
-Task<absl::Status> NotificationLog::Append(txn::Transaction* transaction,
-                                           std::vector<NotificationEntry> entries) {
-  const bool locks_counter_last = entries.size() == 1;
-  if (locks_counter_last) CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
-  CO_ASSIGN_OR_RETURN(const txn::Values rows,
-                      co_await transaction->Get({LogCounterKey()}, txn::LockMode::kExclusive,
-                                                txn::AtConflict::kWaitLast));
-  CO_ASSIGN_OR_RETURN(uint64_t newest, DecodeLogCounter(rows.front()));
-  for (NotificationEntry& entry : entries) {
-    entry.number = ++newest;
-    if (newest > kEntriesKept)
-      CO_RETURN_IF_ERROR(transaction->Delete(LogEntryKey(newest - kEntriesKept)));
-    CO_RETURN_IF_ERROR(transaction->Put(LogEntryKey(newest), EncodeLogEntry(entry)));
-    entry.messages.clear();
-    if (!locks_counter_last) CO_RETURN_IF_ERROR(co_await runtime::Yield());
-  }
-  std::string counter;
-  storage::AppendVarint(newest, &counter);
-  co_return transaction->Put(LogCounterKey(), std::move(counter));
+Task<absl::Status> NotificationLog::Append(const txn::ShardMap* map, txn::Transaction* transaction,
+                                           std::vector<NotificationEntry> entries) const {
+  return WriteNotifications(&world_.level(), map, transaction, std::move(entries));
 }
 
 Task<absl::StatusOr<uint64_t>> NotificationLog::Subscribe(std::weak_ptr<Subscriber> subscriber) {
@@ -91,11 +40,16 @@ Task<absl::StatusOr<uint64_t>> NotificationLog::Subscribe(std::weak_ptr<Subscrib
 }
 
 Task<absl::StatusOr<uint64_t>> NotificationLog::SubscribeAtHome(Subscription subscription) {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
-  CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get({LogCounterKey()}));
-  CO_ASSIGN_OR_RETURN(const uint64_t newest, DecodeLogCounter(rows.front()));
+  // All earlier commits lie below this timestamp. Once it has passed, all new ones lie above it.
+  const Timestamp start = truetime_.Now().latest;
+  CO_RETURN_IF_ERROR(truetime_.CheckSafe());
+  const absl::Status passed =
+      co_await runtime::WithTimeout(gateway_.options().call_max, truetime_.WaitUntilAfter(start));
+  if (!passed.ok()) CO_RETURN_IF_ERROR(truetime_.CheckSafe());
+  CO_RETURN_IF_ERROR(passed);
+  while (IsBehind(start)) CO_RETURN_IF_ERROR(co_await CatchUpAtHome(start));
   if (subscriptions_.empty()) {
-    delivered_ = std::max(delivered_, newest);
+    delivered_through_ = std::max(delivered_through_, start);
     scope_.Spawn(Poll());
   }
   const auto is_same = [&subscription](const Subscription& other) {
@@ -103,41 +57,66 @@ Task<absl::StatusOr<uint64_t>> NotificationLog::SubscribeAtHome(Subscription sub
            !subscription.subscriber.owner_before(other.subscriber);
   };
   if (std::ranges::none_of(subscriptions_, is_same)) subscriptions_.push_back(subscription);
-  co_return std::max(delivered_, newest);
+  co_return numbered_;
 }
 
-Task<absl::Status> NotificationLog::CatchUp() { return runtime::RunOn(&home_, ReadNewEntries()); }
+Task<absl::Status> NotificationLog::CatchUp(Timestamp through) {
+  return runtime::RunOn(&home_, CatchUpAtHome(through));
+}
+
+// Each read of a window has a deadline, and its failure ends this wait.
+Task<absl::Status> NotificationLog::CatchUpAtHome(Timestamp through) {
+  while (IsBehind(through)) {
+    wanted_through_ = std::max(wanted_through_, through);
+    wanted_.Set();
+    CO_RETURN_IF_ERROR(co_await polled_.Wait());
+    if (IsBehind(through)) CO_RETURN_IF_ERROR(last_poll_);
+  }
+  co_return absl::OkStatus();
+}
 
 Task<void> NotificationLog::Poll() {
-  while ((co_await runtime::SleepFor(kLogPollEvery)).ok()) {
+  last_poll_ = absl::OkStatus();
+  do {
+    if (!last_poll_.ok()) {
+      if (!(co_await runtime::SleepFor(kLogPollEvery)).ok()) co_return;
+    } else if (!IsBehind(wanted_through_)) {
+      wanted_.Reset();
+      const absl::Status woken =
+          co_await runtime::WithTimeout(kLogPollEvery, AwaitLogEvent(&wanted_));
+      if (!woken.ok() && !absl::IsDeadlineExceeded(woken)) co_return;
+    }
+    // A read of a time that has passed delays no commit, and hardly waits for one.
+    const Timestamp passed = truetime_.Now().earliest;
+    if (truetime_.TimeSafe()) wanted_through_ = std::max(wanted_through_, passed);
+    if (IsBehind(wanted_through_)) last_poll_ = co_await DeliverNextWindow();
     std::erase_if(subscriptions_,
                   [](const Subscription& each) { return each.subscriber.expired(); });
-    if (subscriptions_.empty()) co_return;
-    (co_await ReadNewEntries()).IgnoreError();
-  }
+    polled_.Set();
+    polled_.Reset();
+  } while (!subscriptions_.empty());
 }
 
-// Several calls may overlap. Each delivers only the entries that no other has delivered.
-Task<absl::Status> NotificationLog::ReadNewEntries() {
-  if (subscriptions_.empty()) co_return absl::OkStatus();
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
-  txn::RangeReader log(reads.get(), {.range = {LogEntryKey(delivered_ + 1),
-                                               storage::PrefixRange(LogCounterKey()).end}});
-  while (!log.done()) {
-    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await log.Next());
-    std::vector<NotificationEntry> entries;
-    for (const txn::ScannedRow& row : page) {
-      CO_ASSIGN_OR_RETURN(NotificationEntry entry, DecodeLogEntry(row.value));
-      if (entry.number > delivered_) entries.push_back(std::move(entry));
-    }
-    if (entries.empty()) continue;
-    if (entries.front().number != delivered_ + 1) {
-      Deliver(SqlError(sqlstate::kLimitExceeded,
-                       "terminating connection because its node has missed notifications"));
-    }
-    delivered_ = entries.back().number;
-    Deliver(std::move(entries));
+Task<absl::Status> NotificationLog::DeliverNextWindow() {
+  absl::StatusOr<NotificationWindow> window =
+      co_await ReadNotifications(&world_.level(), &gateway_, delivered_through_, wanted_through_);
+  if (absl::IsOutOfRange(window.status())) {
+    Deliver(SqlError(sqlstate::kLimitExceeded,
+                     "terminating connection because its node has missed notifications"));
+    delivered_through_ = wanted_through_;
+    co_return absl::OkStatus();
   }
+  CO_RETURN_IF_ERROR(window.status());
+  // All get their numbers at once, so that a new subscriber gets no half of a transaction.
+  for (NotificationEntry& entry : window->entries) entry.number = ++numbered_;
+  for (size_t next = 0; next < window->entries.size();) {
+    if (next > 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+    std::vector<NotificationEntry> part;
+    for (size_t count = 0; next < window->entries.size() && count < kMessagesPerDelivery; ++next)
+      count += part.emplace_back(std::move(window->entries[next])).messages.size();
+    Deliver(std::move(part));
+  }
+  delivered_through_ = window->through;
   co_return absl::OkStatus();
 }
 

@@ -1,10 +1,9 @@
-// NotificationLog: carries the messages of NOTIFY to the listening sessions of all nodes.
+// NotificationLog: carries the messages of NOTIFY to the listening sessions of a node.
 //
-// Storage:     a transaction appends numbered entries, so its messages commit with its writes. It
-//              locks a counter, so entries are in commit order and have no gaps.
-// Bounds:      each new entry deletes the one that is kEntriesKept older.
-// Delivery:    a node with subscribers polls the log, and gives each of them every entry once, in
-//              order. If it has missed entries, it gives them an error.
+// Storage:     messages commit with the writes of their transaction (notification_store.h).
+// Delivery:    a node with subscribers reads one window of timestamps after the other, and gives
+//              each of them every entry once, in commit order (NOTIFY-ORDER). If the versions of
+//              its next window are gone, it gives them an error.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_ENGINE_COORDINATION_NOTIFICATION_LOG_H_
 #define SQL_ENGINE_COORDINATION_NOTIFICATION_LOG_H_
@@ -17,6 +16,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/event.h"
 #include "runtime/tasks/task.h"
 #include "runtime/tasks/task_scope.h"
 #include "txn/gateway/gateway.h"
@@ -29,7 +30,7 @@ struct NotificationEntry {
     std::string channel;
     std::string payload;
   };
-  uint64_t number = 0;
+  uint64_t number = 0;  // In a delivery, it counts the entries that this node has delivered.
   uint64_t database = 0;
   uint32_t node = 0;
   int32_t process_id = 0;
@@ -38,24 +39,24 @@ struct NotificationEntry {
 
 class NotificationLog {
  public:
-  static constexpr uint64_t kEntriesKept = 10'000;
   using Delivery = absl::StatusOr<std::vector<NotificationEntry>>;
   using Subscriber = std::function<void(const Delivery&)>;
 
-  // `gateway` must outlive this object.
-  explicit NotificationLog(txn::Gateway* gateway) : gateway_(*gateway) {}
+  // The arguments must outlive this object.
+  NotificationLog(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
+      : world_(*world), truetime_(*truetime), gateway_(*gateway) {}
   runtime::Task<void> Close() { return scope_.Close(); }
 
-  // Numbers the entries and writes them. Call it just before the commit. Several entries must come
-  // before Transaction::Flush(), which leaves room for only one.
-  static runtime::Task<absl::Status> Append(txn::Transaction* transaction,
-                                            std::vector<NotificationEntry> entries);
+  // Calls WriteNotifications(). `map` is that of the transaction's loop.
+  runtime::Task<absl::Status> Append(const txn::ShardMap* map, txn::Transaction* transaction,
+                                     std::vector<NotificationEntry> entries) const;
 
-  // Returns the number of the newest entry. As long as `subscriber` lives, it is called on the
-  // caller's loop with all later entries, and maybe some earlier ones. It may subscribe repeatedly.
+  // Returns a number. The entries of all commits before the call have at most that number, and
+  // those of all later requests a higher one. As long as `subscriber` lives, it is called on the
+  // caller's loop with all higher entries, and maybe some others. It may subscribe repeatedly.
   runtime::Task<absl::StatusOr<uint64_t>> Subscribe(std::weak_ptr<Subscriber> subscriber);
-  // Delivers the committed entries without waiting for the next poll.
-  runtime::Task<absl::Status> CatchUp();
+  // Delivers the entries up to a timestamp that has passed, without waiting for the next poll.
+  runtime::Task<absl::Status> CatchUp(runtime::Timestamp through);
 
  private:
   struct Subscription {
@@ -65,14 +66,25 @@ class NotificationLog {
 
   // These run on `home_`.
   runtime::Task<absl::StatusOr<uint64_t>> SubscribeAtHome(Subscription subscription);
+  runtime::Task<absl::Status> CatchUpAtHome(runtime::Timestamp through);
   runtime::Task<void> Poll();
-  runtime::Task<absl::Status> ReadNewEntries();
+  runtime::Task<absl::Status> DeliverNextWindow();
   void Deliver(Delivery delivery);
+  bool IsBehind(runtime::Timestamp time) const {
+    return !subscriptions_.empty() && delivered_through_ < time;
+  }
 
+  runtime::World& world_;
+  truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
   runtime::Executor& home_ = runtime::Executor::Current();
   std::vector<Subscription> subscriptions_;  // Poll() runs while there are any.
-  uint64_t delivered_ = 0;                   // The number of the last entry that was delivered.
+  uint64_t numbered_ = 0;                    // The number of the last entry that was read.
+  runtime::Timestamp delivered_through_ = runtime::Timestamp::Min();
+  runtime::Timestamp wanted_through_ = runtime::Timestamp::Min();  // It has passed.
+  runtime::Event wanted_;  // A caller waits, so Poll() should not pause.
+  runtime::Event polled_;  // It wakes the callers after each window, and is never left set.
+  absl::Status last_poll_;
   runtime::TaskScope scope_{home_};
 };
 

@@ -41,7 +41,8 @@ absl::Status ConfirmIsolation(const SessionState& session, const std::string& na
 struct SessionState::Parts {
   explicit Parts(SessionState* session)
       : channels(&session->database.coordination().notifications(),
-                 session->database.world().node().value(), session->scope.database()),
+                 &session->database.gateway().map(), session->database.world().node().value(),
+                 session->scope.database()),
         block(&session->database, &session->settings, &session->record),
         locks(&session->database.coordination().advisory_locks()),
         replayer(session) {}

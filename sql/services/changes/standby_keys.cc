@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "absl/strings/match.h"
+#include "sql/engine/catalog/stripes.h"
 #include "storage/key_encoding.h"
 
 namespace sql::changes {
@@ -27,6 +28,7 @@ std::vector<storage::KeyRange> StandbyDataRanges(const std::set<TableId>& with_o
 
 // The anchor of a region holds a lease on the catalog of its own cluster (homes.h).
 bool IsLocalToCluster(absl::string_view key) {
+  if (IsInStripe(key)) return true;
   const TableId table = TableOfKey(key);
   return table != TableId(0) && absl::StartsWith(key, IndexPrefix(table, IndexId(0)) + "!");
 }

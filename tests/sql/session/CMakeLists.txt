@@ -53,6 +53,7 @@ add_isochron_test(
     check_job_test.cc
     internal_error_test.cc
     coordination_test.cc
+    notifications_test.cc
     rewrites_test.cc
     file_scans_test.cc
     replay_inputs_test.cc

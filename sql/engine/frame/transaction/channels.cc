@@ -134,7 +134,7 @@ void ChannelCommands::RollBackTo(const Saved& saved) {
   }
 }
 
-// The log's lock is taken as late as possible. But several entries may not fit the last writes.
+// Below level 4 this takes a last lock. But several entries may not fit the last writes.
 bool ChannelCommands::HasCommitWork(CommitStage stage) const {
   const CommitStage append =
       bytes_ > kEntryBytesMax ? CommitStage::kWrites : CommitStage::kLastWrites;
@@ -143,6 +143,10 @@ bool ChannelCommands::HasCommitWork(CommitStage stage) const {
 
 Task<absl::Status> ChannelCommands::DoCommitWork(CommitStage stage, CommitContext* commit) {
   return stage == CommitStage::kCommitted ? TakeEffect() : Prepare(commit->transaction);
+}
+
+void ChannelCommands::AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed) {
+  if (committed.ok()) committed_ = *committed;
 }
 
 Task<absl::Status> ChannelCommands::CommitAlone() {
@@ -170,7 +174,7 @@ Task<absl::Status> ChannelCommands::Prepare(txn::Transaction* transaction) {
   if (!listened.empty())
     CO_RETURN_IF_ERROR(co_await session_->StartCollecting(std::move(listened)));
   if (!notifies()) co_return absl::OkStatus();
-  co_return co_await NotificationLog::Append(transaction, std::move(entries));
+  co_return co_await session_->log_.Append(&session_->map_, transaction, std::move(entries));
 }
 
 Task<absl::Status> ChannelCommands::TakeEffect() {
@@ -184,7 +188,7 @@ Task<absl::Status> ChannelCommands::TakeEffect() {
   }
   // Clients expect their own messages with the reply to COMMIT. After a failure, a poll finds them.
   if (notifies())
-    (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.CatchUp())).IgnoreError();
+    (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.CatchUp(committed_))).IgnoreError();
   co_return absl::OkStatus();
 }
 

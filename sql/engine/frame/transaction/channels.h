@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/base/time.h"
 #include "sql/engine/coordination/notification_log.h"
 #include "sql/engine/exec/transaction_part.h"
 #include "sql/engine/frame/results/result_sink.h"
@@ -25,9 +26,9 @@ namespace sql {
 // The channels that a session listens to, and the messages that its client has yet to receive.
 class SessionChannels {
  public:
-  // `log` must outlive this object.
-  SessionChannels(NotificationLog* log, uint32_t node, TableId database)
-      : log_(*log), node_(node), database_(database) {}
+  // `log` and `map` must outlive this object.
+  SessionChannels(NotificationLog* log, const txn::ShardMap* map, uint32_t node, TableId database)
+      : log_(*log), map_(*map), node_(node), database_(database) {}
   SessionChannels(const SessionChannels&) = delete;
   SessionChannels& operator=(const SessionChannels&) = delete;
 
@@ -60,6 +61,7 @@ class SessionChannels {
   void Receive(const NotificationLog::Delivery& delivery);
 
   NotificationLog& log_;
+  const txn::ShardMap& map_;
   const uint32_t node_;
   const TableId database_;
   std::map<std::string, Channel> channels_;
@@ -84,6 +86,7 @@ class ChannelCommands : public TransactionPart {
   void RollBackTo(const Saved& saved) override;
   bool HasCommitWork(CommitStage stage) const override;
   runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
+  void AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed) override;
 
  private:
   // `transaction` may be null unless notifies() holds.
@@ -95,6 +98,7 @@ class ChannelCommands : public TransactionPart {
   std::vector<syntax::ChannelCommand> commands_;
   std::set<std::pair<std::string, std::string>> messages_;  // Channels and payloads.
   size_t bytes_ = 0;
+  runtime::Timestamp committed_ = runtime::Timestamp::Min();
 };
 
 }  // namespace sql
