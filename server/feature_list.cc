@@ -18,6 +18,7 @@
 #include "sql/engine/jobs/features.h"
 #include "sql/engine/migration/features.h"
 #include "sql/engine/system/features.h"
+#include "sql/services/audit/features.h"
 #include "sql/services/backup/features.h"
 #include "sql/services/check/features.h"
 #include "sql/services/flashback/features.h"
@@ -109,7 +110,7 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 constexpr std::array kFeaturesOfLevel4 = {
     feature::kOidRebuilds,   feature::kCorrectedResults,  feature::kTrackingPrivilege,
     feature::kCheckFindings, feature::kClusterTime,       feature::kMeasuredRecall,
-    feature::kEntryBounds,   feature::kNotificationMarks,
+    feature::kEntryBounds,   feature::kNotificationMarks, feature::kSpreadAuditRows,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

@@ -226,7 +226,7 @@ Task<absl::Status> Node::WaitForClock() {
 cluster::ShardLoopBase Node::BaseOfLoops() {
   txn::ShardServerOptions shards = options_.shards;
   if (shards.programs == nullptr) shards.programs = &sql::ScanProgram::Read;
-  // The audit trail can be large. Its new records come before this key, and commit with a DROP.
+  // The audit trail can be large. The new record of a DROP comes before this key.
   shards.records_end = sql::SystemPrefix(sql::SystemRows::kAuditRecords);
   return {.world = &world_,
           .truetime = &truetime_,

@@ -11,6 +11,7 @@
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/records/catalog_records.h"
+#include "sql/engine/catalog/stripes.h"
 #include "sql/engine/rows/key_names.h"
 #include "storage/coding.h"
 #include "txn/kernel/lock.h"
@@ -78,6 +79,8 @@ absl::StatusOr<cluster::RecoveredContents> ReadRecoveredTables(
     const std::vector<storage::Row>& system_rows) {
   cluster::RecoveredContents contents;
   contents.end = sql::FoundingRanges(1).back().end;
+  for (uint32_t stripe = 0; stripe < sql::kStripes; ++stripe)
+    contents.keys.push_back(storage::IdRange(sql::IdOfStripe(stripe)));
   std::vector<std::shared_ptr<const sql::Table>> tables;
   for (const storage::Row& row : system_rows) {
     if (absl::StartsWith(row.key, sql::SystemPrefix(sql::SystemRows::kTables))) {

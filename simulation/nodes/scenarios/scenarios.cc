@@ -56,8 +56,10 @@ std::vector<Scenario> SqlScenarios() {
 
 std::vector<Scenario> SqlServiceScenarios() {
   return {
-      {"sql-audit", "audit triggers record each committed change once, and nothing else",
-       RunSqlAuditScenario},
+      {"sql-audit",
+       "audit triggers record each committed change once, and nothing else",
+       RunSqlAuditScenario,
+       {"sql.spread_audit_row_filed"}},
       {"sql-stream",
        "a subscriber gets every transaction whole and in order, from any node",
        RunSqlStreamScenario,

@@ -234,6 +234,14 @@ void DemandAuditLines(Universe* universe, std::vector<std::string> ids) {
   }
 }
 
+// A fault may prevent the finalize.
+Task<absl::Status> FinalizeAfter(Duration pause, SessionConnector* connector) {
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
+  workload::PatientClient client(connector, {});
+  (co_await client.RunOnce("SELECT isochron.finalize()")).IgnoreError();
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 void RunSqlBankScenario(Universe* universe) {
@@ -407,10 +415,14 @@ void RunSqlAuditScenario(Universe* universe) {
                             .writers = static_cast<int>(random.Uniform(2, 4)),
                             .patience = kPatience});
   cluster.node_options().front.audit = sql::AuditOptions{.folder = kAuditFolder};
+  // The rows of the trail then change their keys during the run (AUDIT-SPREAD).
+  const bool finalizes = random.Chance(0.3);
+  if (finalizes) cluster.founding().plan.level = runtime::Level::k3;
   cluster.Open();
   cluster.Begin(audit.Open());
   cluster.DemandEnd("the triggers cannot be made although nothing has happened");
   cluster.Begin(audit.Work());
+  if (finalizes) cluster.Begin(FinalizeAfter(random.Exponential(kCalm), &connector));
   Live(universe, &cluster, &audit);
   DemandAuditLines(universe, audit.trail_ids());
   universe->Note(audit.committed());

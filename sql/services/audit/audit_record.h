@@ -35,6 +35,8 @@ struct AuditRecord {
   // These two identify the record. The source is a transaction, or one run of a node.
   std::string source = {};
   uint64_t number = 0;
+  // Its rows have the keys of level 4 (audit_rows.h). This is not stored, but follows from a key.
+  bool is_spread = false;
 
   std::string id() const;
   // Removes secrets, and cuts long texts and lists. Each cut leaves a mark.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <iterator>
+#include <list>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -18,11 +20,15 @@
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/event.h"
 #include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "runtime/world/blocking.h"
 #include "runtime/world/clocks.h"
+#include "runtime/world/experiments.h"
 #include "sql/engine/catalog/features.h"
+#include "sql/engine/catalog/stripes.h"
 #include "sql/engine/types/error.h"
 #include "sql/services/audit/audit_rows.h"
+#include "sql/services/audit/features.h"
 #include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql {
@@ -40,6 +46,9 @@ constexpr Duration kAuditPollEvery = std::chrono::minutes(1);
 constexpr Duration kAuditSweepEvery = std::chrono::hours(1);
 constexpr Duration kAuditCloseMax = std::chrono::milliseconds(300);
 constexpr size_t kAuditBatchRows = 500;
+// The pages of all stripes are moved together, and must fit into the buffer of one transaction.
+constexpr size_t kAuditStripePageRows = 100;
+constexpr size_t kAuditStripePageBytes = 32 << 10;
 
 // The rate of one event that any client can cause at will.
 struct AuditAllowance {
@@ -79,6 +88,22 @@ void ShowAuditFileState(runtime::World* world, bool fails) {
 
 Task<absl::Status> AwaitAuditWork(runtime::Event* work) { co_return co_await work->Wait(); }
 
+// Returns the rows of each reader's next page, and removes the readers that have ended or failed.
+Task<std::vector<txn::ScannedRow>> ReadAuditPages(std::list<txn::RangeReader>* readers,
+                                                  absl::Status* failure) {
+  std::vector<Task<absl::StatusOr<std::vector<txn::ScannedRow>>>> reads;
+  for (txn::RangeReader& reader : *readers) reads.push_back(reader.Next());
+  auto pages = co_await runtime::WhenAll(std::move(reads));
+  std::vector<txn::ScannedRow> rows;
+  auto reader = readers->begin();
+  for (absl::StatusOr<std::vector<txn::ScannedRow>>& page : pages) {
+    failure->Update(page.status());
+    if (page.ok()) std::ranges::move(*page, std::back_inserter(rows));
+    reader = page.ok() && !reader->done() ? std::next(reader) : readers->erase(reader);
+  }
+  co_return rows;
+}
+
 }  // namespace
 
 Task<absl::Status> AuditTrail::Batch::Write(txn::Transaction* transaction) const {
@@ -113,6 +138,7 @@ struct AuditTrail::Inbox {
 
   runtime::Event work;
   std::atomic<bool> has_new_rows = true;  // An earlier run of the node may have left some.
+  std::atomic<bool> has_spread_rows = true;
   std::vector<AuditRecord> notes;
   std::array<AuditAllowance, 4> allowances = {{{"login_failed", "more logins failed"},
                                                {"refused", "more statements were refused"},
@@ -147,6 +173,10 @@ Task<void> AuditTrail::Close() {
 
 bool AuditTrail::is_on() const { return world_.level().Allows(runtime::feature::kAuditTrail); }
 
+bool AuditTrail::spreads() const {
+  return world_.level().Allows(runtime::feature::kSpreadAuditRows);
+}
+
 // A node whose clock is unsafe has an interval that may be very wide.
 Timestamp AuditTrail::Now() const {
   return truetime_.TimeSafe() ? truetime_.Now().middle() : world_.clocks().Realtime();
@@ -166,7 +196,8 @@ void AuditTrail::Note(AuditRecord record) {
   home_.Post([inbox = inbox_, note = std::move(record)]() mutable { inbox->Add(std::move(note)); });
 }
 
-void AuditTrail::Wake() {
+void AuditTrail::Wake(bool spread) {
+  if (spread) inbox_->has_spread_rows = true;
   if (!inbox_->has_new_rows.exchange(true)) home_.Post([inbox = inbox_] { inbox->work.Set(); });
 }
 
@@ -176,7 +207,8 @@ absl::Status AuditTrail::PutJobRecord(AuditRecord record, int64_t job,
   record.application_name = absl::StrCat("job ", job);
   record.node = world_.node().value();
   record.of_change = true;
-  Wake();  // If the commit takes longer than a batch, the next poll finds the row.
+  // If the commit takes longer than a batch, the next poll finds the row.
+  Wake(/*spread=*/false);
   return PutAuditRecord(std::move(record), transaction);
 }
 
@@ -190,20 +222,21 @@ Task<void> AuditTrail::Run() {
       next_sweep = runtime::Now() + kAuditSweepEvery;
       // The next sweep makes up for one that fails.
       (co_await RemoveExpired()).IgnoreError();
-      (co_await FileNewRows(/*sweep=*/true)).IgnoreError();
+      (co_await FileNewRows(/*sweep=*/true, spreads())).IgnoreError();
     }
     if (!(co_await CatchUp()).ok()) continue;
     const absl::Status woken =
         co_await runtime::WithTimeout(kAuditPollEvery, AwaitAuditWork(&inbox_->work));
-    if (absl::IsDeadlineExceeded(woken)) inbox_->has_new_rows = true;
+    if (absl::IsDeadlineExceeded(woken)) Wake(/*spread=*/true);
   }
 }
 
 Task<absl::Status> AuditTrail::CatchUp() {
   CO_RETURN_IF_ERROR(co_await StoreNotes());
   if (!inbox_->has_new_rows.exchange(false) || !is_on()) co_return absl::OkStatus();
-  const absl::Status filed = co_await FileNewRows(/*sweep=*/false);
-  if (!filed.ok()) inbox_->has_new_rows = true;
+  const bool spread = spreads() && inbox_->has_spread_rows.exchange(false);
+  const absl::Status filed = co_await FileNewRows(/*sweep=*/false, spread);
+  if (!filed.ok()) Wake(spread);
   co_return filed;
 }
 
@@ -255,6 +288,8 @@ Task<void> AuditTrail::FileNotes(bool closing) {
   }
   const bool filed = (co_await AppendToFile(records)).ok();
   for (AuditRecord& record : records) {
+    // The disk may be full if the file fails, and only the system rows then have room.
+    record.is_spread = filed && spreads();
     if (unstored_.size() < kQueuedMax) {
       unstored_.push_back({std::move(record), filed});
     } else {
@@ -278,31 +313,42 @@ Task<absl::Status> AuditTrail::StoreNotes() {
 
 // --- Rows ---
 
-Task<absl::Status> AuditTrail::FileNewRows(bool sweep) {
+Task<absl::Status> AuditTrail::FileNewRows(bool sweep, bool spread) {
   CO_RETURN_IF_ERROR(co_await Commit(&unmoved_));
-  const uint32_t self = world_.node().value();
-  const Timestamp left_before = Now() - kAuditSweepEvery;
-  txn::RangeReader unfiled(txn::NewestPages(&gateway_),
-                           {.range = NewAuditRows(sweep ? std::nullopt : std::optional(self)),
-                            .rows_max = kAuditBatchRows});
-  while (!unfiled.done()) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await unfiled.Next());
-    Batch batch;
-    for (txn::ScannedRow& row : rows) {
-      CO_ASSIGN_OR_RETURN(AuditRecord record, DecodeAuditRecord(row.value));
-      if (record.node != self && record.time >= left_before) continue;
-      batch.deleted.push_back(std::move(row.key));
-      batch.filed.push_back(std::move(record));
-    }
-    if (batch.filed.empty()) continue;
-    std::ranges::sort(batch.filed, {}, [](const AuditRecord& record) {
-      return std::tie(record.time, record.source, record.number);
-    });
-    CO_RETURN_IF_ERROR(co_await AppendToFile(batch.filed));
-    unmoved_ = std::move(batch);
-    CO_RETURN_IF_ERROR(co_await Commit(&unmoved_));
+  const auto node = sweep ? std::nullopt : std::optional(world_.node().value());
+  std::list<txn::RangeReader> unfiled;
+  unfiled.emplace_back(txn::NewestPages(&gateway_),
+                       txn::ScanQuery{.range = NewAuditRows(node), .rows_max = kAuditBatchRows});
+  for (txn::KeyRange& range : spread ? SpreadNewAuditRows(node) : std::vector<txn::KeyRange>()) {
+    unfiled.emplace_back(txn::NewestPages(&gateway_),
+                         txn::ScanQuery{.range = std::move(range),
+                                        .rows_max = kAuditStripePageRows,
+                                        .bytes_max = kAuditStripePageBytes});
   }
-  co_return absl::OkStatus();
+  absl::Status failure;
+  while (!unfiled.empty())
+    CO_RETURN_IF_ERROR(co_await FileRows(co_await ReadAuditPages(&unfiled, &failure)));
+  co_return failure;
+}
+
+Task<absl::Status> AuditTrail::FileRows(std::vector<txn::ScannedRow> rows) {
+  const Timestamp left_before = Now() - kAuditSweepEvery;
+  Batch batch;
+  for (txn::ScannedRow& row : rows) {
+    CO_ASSIGN_OR_RETURN(AuditRecord record, DecodeAuditRecord(row.value));
+    if (record.node != world_.node().value() && record.time >= left_before) continue;
+    record.is_spread = IsInStripe(row.key);
+    if (record.is_spread) world_.experiments().Probe("sql.spread_audit_row_filed");
+    batch.deleted.push_back(std::move(row.key));
+    batch.filed.push_back(std::move(record));
+  }
+  if (batch.filed.empty()) co_return absl::OkStatus();
+  std::ranges::sort(batch.filed, {}, [](const AuditRecord& record) {
+    return std::tie(record.time, record.source, record.number);
+  });
+  CO_RETURN_IF_ERROR(co_await AppendToFile(batch.filed));
+  unmoved_ = std::move(batch);
+  co_return co_await Commit(&unmoved_);
 }
 
 Task<absl::Status> AuditTrail::RemoveExpired() {
@@ -314,14 +360,16 @@ Task<absl::Status> AuditTrail::RemoveExpired() {
     world_.log().Write(runtime::Severity::kWarning, "audit.file_not_removed",
                        {{"why", removed.message()}});
   }
-  txn::RangeReader expired(
-      txn::NewestPages(&gateway_),
-      {.range = FiledAuditRows(Timestamp::Min(), oldest), .rows_max = kAuditBatchRows});
-  while (!expired.done()) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await expired.Next());
-    Batch batch;
-    for (txn::ScannedRow& row : rows) batch.deleted.push_back(std::move(row.key));
-    CO_RETURN_IF_ERROR(co_await Commit(&batch));
+  const std::vector<txn::KeyRange> ranges = FiledAuditRows(Timestamp::Min(), oldest);
+  for (const txn::KeyRange& range : ranges) {
+    txn::RangeReader expired(txn::NewestPages(&gateway_),
+                             {.range = range, .rows_max = kAuditBatchRows});
+    while (!expired.done()) {
+      CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await expired.Next());
+      Batch batch;
+      for (txn::ScannedRow& row : rows) batch.deleted.push_back(std::move(row.key));
+      CO_RETURN_IF_ERROR(co_await Commit(&batch));
+    }
   }
   co_return absl::OkStatus();
 }

@@ -60,12 +60,14 @@ class AuditTrail {
 
   // Whether the cluster's level allows records.
   bool is_on() const;
+  // Whether it allows spread records (audit_rows.h).
+  bool spreads() const;
   // Records a login with its outcome. The record needs only the fields that describe the client.
   void NoteLogin(AuditRecord record, const absl::Status& outcome);
   // Records an event that belongs to no transaction, without waiting.
   void Note(AuditRecord record);
-  // Call it after a commit that may have written new rows.
-  void Wake();
+  // Call it after a commit that may have written new rows, with `spread` if some are in a stripe.
+  void Wake(bool spread);
   // Records the end of a job in the transaction that completes it.
   absl::Status PutJobRecord(AuditRecord record, int64_t job, txn::Transaction* transaction);
 
@@ -89,7 +91,9 @@ class AuditTrail {
   runtime::Task<void> FileNotes(bool closing);
   runtime::Task<absl::Status> StoreNotes();
   // Files the new rows of this node. With `sweep`, also those that other nodes have left.
-  runtime::Task<absl::Status> FileNewRows(bool sweep);
+  // It reads the stripes only with `spread`, and goes on past those that fail.
+  runtime::Task<absl::Status> FileNewRows(bool sweep, bool spread);
+  runtime::Task<absl::Status> FileRows(std::vector<txn::ScannedRow> rows);
   runtime::Task<absl::Status> RemoveExpired();
   runtime::Task<absl::Status> CatchUp();
   // Empties the batch if it succeeds.

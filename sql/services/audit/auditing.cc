@@ -49,7 +49,16 @@ class SessionAuditor final : public SessionObserver {
     return static_cast<SessionAuditor&>(*frame.session().observer);
   }
 
-  void BeginTransaction() override { reads.clear(); }
+  // The answer lasts for the transaction, whose later records may have to replace earlier ones.
+  bool Spreads() {
+    if (!spreads.has_value()) spreads = trail->spreads();
+    return *spreads;
+  }
+
+  void BeginTransaction() override {
+    reads.clear();
+    spreads.reset();
+  }
   std::optional<Task<absl::Status>> AdmitPlan(const Frame* frame,
                                               const PlannedStatement* plan) override;
   Task<absl::Status> BeforeViewRead(const Frame* frame, const ViewRequest* request) override;
@@ -59,12 +68,14 @@ class SessionAuditor final : public SessionObserver {
   absl::Status AfterIdentityChange(const Frame& frame, absl::string_view setting) override;
   absl::Status AfterError(const Frame& frame, const absl::Status& error) override;
   void AfterCommit() override {
-    if (std::exchange(changes, 0) > 0) trail->Wake();
+    if (std::exchange(changes, 0) > 0) trail->Wake(std::exchange(has_spread_rows, false));
   }
 
   AuditTrail* const trail;      // If it is null, nothing is recorded.
   uint64_t changes = 0;         // Their number, which orders the records of a transaction.
   std::set<std::string> reads;  // Digests, so that a retry records no read again.
+  std::optional<bool> spreads;
+  bool has_spread_rows = false;  // Among the changes.
 };
 
 class NodeAuditor final : public NodeObserver {
@@ -132,7 +143,11 @@ absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once
   AddClientAndStatement(frame, &record);
   if (session.is_guest) record.node = frame.transaction()->underlying().id().gateway.value();
   record.of_change = true;
-  record.number = ++SessionAuditor::Of(frame).changes;
+  SessionAuditor& auditor = SessionAuditor::Of(frame);
+  record.number = ++auditor.changes;
+  // Other changes write system rows anyway, and a DROP must commit on a full disk.
+  record.is_spread = record.event == "write" && auditor.Spreads();
+  if (record.is_spread) auditor.has_spread_rows = true;
   const std::string kind = once_per_request ? KindOfRecord(frame, record) : "";
   return PutAuditRecord(std::move(record), &frame.transaction()->underlying(), kind);
 }
@@ -144,7 +159,7 @@ Task<absl::Status> PutRequestRecord(const AuditRecord* record, txn::Transaction*
 Task<absl::Status> CommitRequestRecord(const Frame* frame, AuditRecord record) {
   const absl::StatusOr<runtime::Timestamp> committed =
       co_await frame->session().database.gateway().Run(std::bind_front(PutRequestRecord, &record));
-  TrailOf(*frame)->Wake();
+  TrailOf(*frame)->Wake(record.is_spread);
   // The statement has done nothing, so its own outcome is known.
   if (!absl::IsUnknown(committed.status())) co_return committed.status();
   co_return absl::UnavailableError("the audit trail is out of reach");
@@ -160,6 +175,7 @@ Task<absl::Status> CommitReadRecord(const Frame* frame, AuditRecord read) {
   std::string kind = KindOfRecord(*frame, read);
   std::set<std::string>& recorded = SessionAuditor::Of(*frame).reads;
   if (recorded.contains(kind)) co_return absl::OkStatus();
+  read.is_spread = TrailOf(*frame)->spreads();
   CO_RETURN_IF_ERROR(co_await CommitRequestRecord(frame, std::move(read)));
   if (recorded.size() == kRememberedReadsMax) recorded.clear();
   recorded.insert(std::move(kind));

@@ -15,6 +15,7 @@
 #include "runtime/levels/release.h"
 #include "sql/engine/catalog/features.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/stripes.h"
 #include "sql/engine/migration/commits.h"
 #include "sql/engine/migration/transaction_catalog.h"
 #include "sql/engine/types/error.h"
@@ -44,6 +45,7 @@ Task<absl::Status> CheckClusterIsNew(txn::Transaction* transaction) {
                               SystemKey(SystemRows::kTableIds, kParts)};
   for (const storage::KeyRange& range : {ids, changes::StandbyDataRanges({}).front()}) {
     txn::RangeReader reader(transaction, {.range = range, .rows_max = 1}, txn::LockMode::kShared);
+    reader.Keep([](const txn::ScannedRow& row) { return !IsInStripe(row.key); });
     CO_ASSIGN_OR_RETURN(const auto first, co_await reader.NextFilled());
     if (!first.empty()) co_return NotNew("This one has had objects other than roles.");
   }
