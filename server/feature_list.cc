@@ -108,9 +108,9 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 
 // Release 0.4.0.
 constexpr std::array kFeaturesOfLevel4 = {
-    feature::kOidRebuilds,   feature::kCorrectedResults,  feature::kTrackingPrivilege,
-    feature::kCheckFindings, feature::kClusterTime,       feature::kMeasuredRecall,
-    feature::kEntryBounds,   feature::kNotificationMarks, feature::kSpreadAuditRows,
+    feature::kOidRebuilds,   feature::kCorrectedResults,     feature::kTrackingPrivilege,
+    feature::kCheckFindings, feature::kClusterTime,          feature::kMeasuredRecall,
+    feature::kEntryBounds,   feature::kStripedNotifications, feature::kSpreadAuditRows,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

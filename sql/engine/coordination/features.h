@@ -15,7 +15,7 @@ inline constexpr Feature kLateReleases{Level::k3, "the late release of an adviso
 inline constexpr Feature kReservationsAtLeader{Level::k3, "a reservation for another node"};
 
 // Release 0.4.0.
-inline constexpr Feature kNotificationMarks{Level::k4, "notifications without a counter"};
+inline constexpr Feature kStripedNotifications{Level::k4, "notifications without a counter"};
 
 }  // namespace runtime::feature
 

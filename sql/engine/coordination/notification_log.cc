@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/run_on.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/world.h"
+#include "sql/engine/coordination/features.h"
 #include "sql/engine/coordination/notification_store.h"
 #include "sql/engine/types/error.h"
 #include "truetime/truetime.h"
@@ -22,6 +25,8 @@ using runtime::Timestamp;
 namespace {
 
 constexpr runtime::Duration kLogPollEvery = std::chrono::milliseconds(25);
+constexpr runtime::Duration kLogSweepEvery = std::chrono::seconds(1);
+constexpr runtime::Duration kFullLogSweepEvery = std::chrono::minutes(1);
 // A large window is delivered in parts of about this size, so that the loops can do other work.
 constexpr size_t kMessagesPerDelivery = 10'000;
 
@@ -47,7 +52,7 @@ Task<absl::StatusOr<uint64_t>> NotificationLog::SubscribeAtHome(Subscription sub
       co_await runtime::WithTimeout(gateway_.options().call_max, truetime_.WaitUntilAfter(start));
   if (!passed.ok()) CO_RETURN_IF_ERROR(truetime_.CheckSafe());
   CO_RETURN_IF_ERROR(passed);
-  while (IsBehind(start)) CO_RETURN_IF_ERROR(co_await CatchUpAtHome(start));
+  while (IsBehind(start)) CO_RETURN_IF_ERROR(co_await CatchUp(start));
   if (subscriptions_.empty()) {
     delivered_through_ = std::max(delivered_through_, start);
     scope_.Spawn(Poll());
@@ -60,12 +65,33 @@ Task<absl::StatusOr<uint64_t>> NotificationLog::SubscribeAtHome(Subscription sub
   co_return numbered_;
 }
 
-Task<absl::Status> NotificationLog::CatchUp(Timestamp through) {
-  return runtime::RunOn(&home_, CatchUpAtHome(through));
+Task<absl::Status> NotificationLog::AfterCommit(Timestamp committed) {
+  return runtime::RunOn(&home_, AfterCommitAtHome(committed));
+}
+
+Task<absl::Status> NotificationLog::AfterCommitAtHome(Timestamp committed) {
+  has_sent_ = world_.level().Allows(runtime::feature::kStripedNotifications);
+  if (has_sent_ && !std::exchange(sweeps_, true)) scope_.Spawn(Sweep());
+  co_return co_await CatchUp(committed);
+}
+
+Task<void> NotificationLog::Sweep() {
+  while (has_sent_ && (co_await runtime::SleepFor(kLogSweepEvery)).ok()) {
+    has_sent_ = false;
+    // A node that has stopped may have left rows.
+    const bool is_full = runtime::Now() >= next_full_sweep_;
+    const auto node = is_full ? std::nullopt : std::optional(world_.node());
+    if (!(co_await DeleteNotifications(&gateway_, node)).ok()) {
+      has_sent_ = true;
+    } else if (is_full) {
+      next_full_sweep_ = runtime::Now() + kFullLogSweepEvery;
+    }
+  }
+  sweeps_ = false;
 }
 
 // Each read of a window has a deadline, and its failure ends this wait.
-Task<absl::Status> NotificationLog::CatchUpAtHome(Timestamp through) {
+Task<absl::Status> NotificationLog::CatchUp(Timestamp through) {
   while (IsBehind(through)) {
     wanted_through_ = std::max(wanted_through_, through);
     wanted_.Set();

@@ -1,6 +1,7 @@
 // NotificationLog: carries the messages of NOTIFY to the listening sessions of a node.
 //
 // Storage:     messages commit with the writes of their transaction (notification_store.h).
+// Bounds:      a node that sends deletes its rows each second, and those of all nodes each minute.
 // Delivery:    a node with subscribers reads one window of timestamps after the other, and gives
 //              each of them every entry once, in commit order (NOTIFY-ORDER). If the versions of
 //              its next window are gone, it gives them an error.
@@ -55,8 +56,8 @@ class NotificationLog {
   // those of all later requests a higher one. As long as `subscriber` lives, it is called on the
   // caller's loop with all higher entries, and maybe some others. It may subscribe repeatedly.
   runtime::Task<absl::StatusOr<uint64_t>> Subscribe(std::weak_ptr<Subscriber> subscriber);
-  // Delivers the entries up to a timestamp that has passed, without waiting for the next poll.
-  runtime::Task<absl::Status> CatchUp(runtime::Timestamp through);
+  // Call it after a commit with entries. It delivers them without waiting for the next poll.
+  runtime::Task<absl::Status> AfterCommit(runtime::Timestamp committed);
 
  private:
   struct Subscription {
@@ -66,7 +67,9 @@ class NotificationLog {
 
   // These run on `home_`.
   runtime::Task<absl::StatusOr<uint64_t>> SubscribeAtHome(Subscription subscription);
-  runtime::Task<absl::Status> CatchUpAtHome(runtime::Timestamp through);
+  runtime::Task<absl::Status> AfterCommitAtHome(runtime::Timestamp committed);
+  runtime::Task<void> Sweep();
+  runtime::Task<absl::Status> CatchUp(runtime::Timestamp through);
   runtime::Task<void> Poll();
   runtime::Task<absl::Status> DeliverNextWindow();
   void Deliver(Delivery delivery);
@@ -85,6 +88,9 @@ class NotificationLog {
   runtime::Event wanted_;  // A caller waits, so Poll() should not pause.
   runtime::Event polled_;  // It wakes the callers after each window, and is never left set.
   absl::Status last_poll_;
+  bool sweeps_ = false;    // Sweep() runs.
+  bool has_sent_ = false;  // It has to run once more.
+  runtime::MonotonicTime next_full_sweep_ = runtime::MonotonicTime::Min();
   runtime::TaskScope scope_{home_};
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/stripes.h"
 #include "sql/engine/coordination/features.h"
@@ -29,11 +31,9 @@ using runtime::Timestamp;
 namespace {
 
 constexpr uint64_t kLogRowsKept = 10'000;
-// A mark takes no further message once it has this size.
-constexpr size_t kNotifyMarkBytes = 2048;
 constexpr runtime::Duration kNotifyWindowMax = std::chrono::seconds(5);
-// A larger window is halved, unless it is as short as kNotifyWindowMin.
-constexpr size_t kNotifyWindowBytes = 64 << 20;
+// A larger window is halved, down to kNotifyWindowMin. The largest transaction fits into one.
+constexpr size_t kNotifyWindowBytes = 144 << 20;
 constexpr runtime::Duration kNotifyWindowMin = std::chrono::microseconds(100);
 
 storage::Key LogCounterKey() { return SystemPrefix(SystemRows::kNotifications); }
@@ -47,19 +47,24 @@ absl::StatusOr<uint64_t> DecodeLogCounter(const std::optional<std::string>& row)
   return number;
 }
 
-// An entry is this head, and then its messages.
-std::string EncodeLogEntryHead(uint64_t number, const NotificationEntry& entry) {
+// The rows that one node has written in a stripe, or all.
+storage::Key StripedLogPrefix(uint32_t stripe, std::optional<runtime::NodeId> node) {
+  storage::Key prefix = StripePrefix(stripe, Striped::kNotifications);
+  if (node) storage::AppendFixed32(node->value(), &prefix);
+  return prefix;
+}
+
+std::string EncodeLogEntry(const NotificationEntry& entry) {
   std::string bytes;
-  storage::AppendVarint(number, &bytes);
+  storage::AppendVarint(entry.number, &bytes);
   storage::AppendVarint(entry.database, &bytes);
   storage::AppendFixed32(entry.node, &bytes);
   storage::AppendFixed32(static_cast<uint32_t>(entry.process_id), &bytes);
+  for (const auto& message : entry.messages) {
+    storage::AppendBytes(message->channel, &bytes);
+    storage::AppendBytes(message->payload, &bytes);
+  }
   return bytes;
-}
-
-void AppendLogMessage(const NotificationEntry::Message& message, std::string* bytes) {
-  storage::AppendBytes(message.channel, bytes);
-  storage::AppendBytes(message.payload, bytes);
 }
 
 absl::StatusOr<NotificationEntry> DecodeLogEntry(absl::string_view bytes) {
@@ -89,11 +94,11 @@ Task<absl::Status> WriteLogRows(txn::Transaction* transaction,
                                                 txn::AtConflict::kWaitLast));
   CO_ASSIGN_OR_RETURN(uint64_t newest, DecodeLogCounter(rows.front()));
   for (NotificationEntry& entry : entries) {
-    std::string row = EncodeLogEntryHead(++newest, entry);
-    for (const auto& message : std::exchange(entry.messages, {})) AppendLogMessage(*message, &row);
+    entry.number = ++newest;
     if (newest > kLogRowsKept)
       CO_RETURN_IF_ERROR(transaction->Delete(LogEntryKey(newest - kLogRowsKept)));
-    CO_RETURN_IF_ERROR(transaction->Put(LogEntryKey(newest), std::move(row)));
+    CO_RETURN_IF_ERROR(transaction->Put(LogEntryKey(newest), EncodeLogEntry(entry)));
+    entry.messages.clear();
     if (!locks_counter_last) CO_RETURN_IF_ERROR(co_await runtime::Yield());
   }
   std::string counter;
@@ -119,22 +124,38 @@ uint32_t ChooseNotifyStripe(const txn::ShardMap& map, const txn::WriteBuffer::Wr
   return drawn;
 }
 
-Task<absl::Status> WriteNotifyMarks(const txn::ShardMap* map, txn::Transaction* transaction,
-                                    std::vector<NotificationEntry> entries) {
+Task<absl::Status> WriteStripedLogRows(const txn::ShardMap* map, txn::Transaction* transaction,
+                                       std::vector<NotificationEntry> entries) {
   std::string id;
   txn::AppendTransactionId(transaction->id(), &id);
   const uint32_t stripe = ChooseNotifyStripe(*map, transaction->writes().writes(), StripeFor(id));
-  const storage::Key prefix = StripePrefix(stripe, Striped::kNotifications) + id;
-  uint64_t marks = 0;
+  const storage::Key prefix = StripedLogPrefix(stripe, transaction->id().gateway) + id;
+  uint64_t newest = 0;
   for (NotificationEntry& entry : entries) {
-    for (size_t next = 0; next < entry.messages.size();) {
-      storage::Key mark = prefix + EncodeLogEntryHead(++marks, entry);
-      while (next < entry.messages.size() && mark.size() < kNotifyMarkBytes)
-        AppendLogMessage(*entry.messages[next++], &mark);
-      CO_RETURN_IF_ERROR(transaction->Delete(std::move(mark)));
-    }
+    entry.number = ++newest;
+    storage::Key key = prefix;
+    storage::AppendVarint(entry.number, &key);
+    CO_RETURN_IF_ERROR(transaction->Put(std::move(key), EncodeLogEntry(entry)));
     entry.messages.clear();
     if (entries.size() > 1) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+  }
+  co_return absl::OkStatus();
+}
+
+// --- Deleting ---
+
+Task<absl::Status> DeleteLogPage(const std::vector<txn::ScannedRow>* page,
+                                 txn::Transaction* transaction) {
+  for (const txn::ScannedRow& row : *page) CO_RETURN_IF_ERROR(transaction->Delete(row.key));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> DeleteLogRows(txn::Gateway* gateway, storage::KeyRange range) {
+  txn::RangeReader rows(txn::NewestPages(gateway), {.range = std::move(range)});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    if (page.empty()) continue;
+    CO_RETURN_IF_ERROR((co_await gateway->Run(std::bind_front(DeleteLogPage, &page))).status());
   }
   co_return absl::OkStatus();
 }
@@ -153,7 +174,7 @@ Task<absl::StatusOr<uint64_t>> ReadLogCounter(txn::ReadOnly* reads) {
   co_return DecodeLogCounter(rows.front());
 }
 
-// Serves a cluster without marks, whose oldest nodes may be unable to read versions.
+// Serves a cluster below level 4, whose oldest nodes may be unable to read versions.
 Task<absl::StatusOr<EntriesIfFew>> ReadLogRows(txn::Gateway* gateway, Timestamp after,
                                                Timestamp through, size_t bytes_max) {
   const std::unique_ptr<txn::ReadOnly> start = gateway->BeginReadOnly(txn::ReadBound::At(after));
@@ -177,39 +198,32 @@ Task<absl::StatusOr<EntriesIfFew>> ReadLogRows(txn::Gateway* gateway, Timestamp 
 // Equal timestamps are ordered by `sender`, so that all nodes agree and no transaction is parted.
 struct PlaceInLog {
   Timestamp committed;
-  std::string sender;  // The transaction's id. It is empty for rows, which the counter orders.
+  std::string sender;  // The transaction's id. It is empty if the counter gives the order.
   uint64_t number = 0;
 
   friend auto operator<=>(const PlaceInLog&, const PlaceInLog&) = default;
 };
 
-// A node that has yet to learn of the finalize still writes rows, so this reads their versions too.
+// It also reads the numbered rows, which a node writes until it learns of the finalize.
 Task<absl::StatusOr<EntriesIfFew>> ReadLogVersions(txn::Gateway* gateway, Timestamp after,
                                                    Timestamp through, size_t bytes_max) {
   storage::VersionQuery query{
       .ranges = {{LogEntryKey(0), storage::PrefixRange(LogCounterKey()).end}}, .after = after};
   for (uint32_t stripe = 0; stripe < kStripes; ++stripe)
     query.ranges.push_back(storage::PrefixRange(StripePrefix(stripe, Striped::kNotifications)));
-  const size_t prefix_bytes = query.ranges.back().start.size();
+  const size_t id_start = StripedLogPrefix(0, runtime::NodeId()).size();
   const std::unique_ptr<txn::ReadOnly> end = gateway->BeginReadOnly(txn::ReadBound::At(through));
   txn::VersionReader versions = txn::ReadShardsAtOnce(end.get(), gateway->map(), std::move(query));
   std::map<PlaceInLog, NotificationEntry> found;
   for (size_t bytes = 0; !versions.done();) {
     CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
     for (const storage::KeyVersion& version : page) {
-      PlaceInLog place{.committed = version.timestamp, .sender = {}};
-      absl::string_view stored;
-      if (IsInStripe(version.key)) {
-        place.sender = version.key.substr(prefix_bytes, txn::kTransactionIdBytes);
-        stored = absl::string_view(version.key).substr(prefix_bytes + place.sender.size());
-      } else if (version.value) {
-        stored = *version.value;
-      } else {
-        continue;
-      }
-      CO_ASSIGN_OR_RETURN(NotificationEntry entry, DecodeLogEntry(stored));
-      bytes += MemoryOfLogEntry(entry, stored.size());
-      place.number = entry.number;
+      if (!version.value) continue;
+      CO_ASSIGN_OR_RETURN(NotificationEntry entry, DecodeLogEntry(*version.value));
+      bytes += MemoryOfLogEntry(entry, version.value->size());
+      PlaceInLog place{.committed = version.timestamp, .sender = {}, .number = entry.number};
+      if (IsInStripe(version.key))
+        place.sender = version.key.substr(id_start, txn::kTransactionIdBytes);
       found.emplace(std::move(place), std::move(entry));
     }
     if (bytes > bytes_max) co_return std::nullopt;
@@ -225,23 +239,33 @@ Task<absl::StatusOr<EntriesIfFew>> ReadLogVersions(txn::Gateway* gateway, Timest
 Task<absl::Status> WriteNotifications(const runtime::ClusterLevel* level, const txn::ShardMap* map,
                                       txn::Transaction* transaction,
                                       std::vector<NotificationEntry> entries) {
-  if (level->Allows(runtime::feature::kNotificationMarks))
-    return WriteNotifyMarks(map, transaction, std::move(entries));
+  if (level->Allows(runtime::feature::kStripedNotifications))
+    return WriteStripedLogRows(map, transaction, std::move(entries));
   return WriteLogRows(transaction, std::move(entries));
+}
+
+Task<absl::Status> DeleteNotifications(txn::Gateway* gateway, std::optional<runtime::NodeId> node) {
+  std::vector<Task<absl::Status>> stripes;
+  stripes.reserve(kStripes);
+  for (uint32_t stripe = 0; stripe < kStripes; ++stripe)
+    stripes.push_back(DeleteLogRows(gateway, storage::PrefixRange(StripedLogPrefix(stripe, node))));
+  const std::vector<absl::Status> results = co_await runtime::WhenAll(std::move(stripes));
+  for (const absl::Status& deleted : results) CO_RETURN_IF_ERROR(deleted);
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<NotificationWindow>> ReadNotifications(const runtime::ClusterLevel* level,
                                                            txn::Gateway* gateway, Timestamp after,
                                                            Timestamp through) {
   // Other nodes may learn of a finalize first. One that commits from now on lies above the window.
-  CO_ASSIGN_OR_RETURN(const bool has_marks,
-                      co_await level->FindOut(runtime::feature::kNotificationMarks));
-  const auto read = has_marks ? ReadLogVersions : ReadLogRows;
+  CO_ASSIGN_OR_RETURN(const bool has_stripes,
+                      co_await level->FindOut(runtime::feature::kStripedNotifications));
+  const auto read_entries = has_stripes ? ReadLogVersions : ReadLogRows;
   for (runtime::Duration length = std::min(through - after, kNotifyWindowMax);; length /= 2) {
     const bool is_shortest = length <= kNotifyWindowMin;
     const size_t bytes_max = is_shortest ? SIZE_MAX : kNotifyWindowBytes;
     CO_ASSIGN_OR_RETURN(EntriesIfFew entries,
-                        co_await read(gateway, after, after + length, bytes_max));
+                        co_await read_entries(gateway, after, after + length, bytes_max));
     if (entries) co_return NotificationWindow{after + length, *std::move(entries)};
     if (is_shortest) co_return absl::OutOfRangeError("newer notifications have replaced these");
   }

@@ -1,9 +1,9 @@
 // How the notifications of a transaction are stored, and read in commit order (NOTIFY-ORDER).
 //
-// Marks:       from level 4, a transaction writes its messages as marks in one stripe
-//              (sql/engine/catalog/stripes.h). No other transaction uses their keys, so senders do
-//              not wait for each other. Garbage collection removes the marks.
-// Rows:        below level 4, it locks a counter and appends numbered system rows. Each deletes the
+// Stripes:     from level 4, a transaction writes its entries as rows of one stripe
+//              (sql/engine/catalog/stripes.h). No other sender uses their keys, so senders do not
+//              wait for each other. Readers use the versions, so a row may be deleted at any time.
+// Counter:     below level 4, it locks a counter and appends numbered system rows. Each deletes the
 //              one that is 10,000 older.
 // Reading:     a window has the entries of both forms, so a finalize needs no step of its own.
 // Concurrency: the loop of the transaction or the gateway.
@@ -12,10 +12,12 @@
 #ifndef SQL_ENGINE_COORDINATION_NOTIFICATION_STORE_H_
 #define SQL_ENGINE_COORDINATION_NOTIFICATION_STORE_H_
 
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/base/strong_id.h"
 #include "runtime/base/time.h"
 #include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/task.h"
@@ -30,6 +32,10 @@ runtime::Task<absl::Status> WriteNotifications(const runtime::ClusterLevel* leve
                                                const txn::ShardMap* map,
                                                txn::Transaction* transaction,
                                                std::vector<NotificationEntry> entries);
+
+// Deletes the rows that one node has written in the stripes, or those of all nodes.
+runtime::Task<absl::Status> DeleteNotifications(txn::Gateway* gateway,
+                                                std::optional<runtime::NodeId> node);
 
 // The entries of the transactions that have committed above some timestamp, and up to `through`.
 struct NotificationWindow {

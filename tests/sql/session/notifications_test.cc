@@ -2,11 +2,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -49,15 +52,18 @@ class NotifyingCluster {
   }
   // Runs the text in eight sessions at once, and returns the simulated time that they need.
   runtime::Duration RunInEight(const std::string& text) {
+    std::vector<Client*> senders;
+    senders.reserve(8);
+    for (int i = 0; i < 8; ++i)
+      senders.push_back(sql_.client(absl::StrCat("sender", i), 1 + i % 4));
     const runtime::MonotonicTime start = nodes().world(1).loop(0).Now();
-    for (int i = 0; i < 8; ++i) {
-      sql_.client(absl::StrCat("sender", i), 1 + i % 4);
-      sql_.Begin(absl::StrCat("sender", i), text);
+    for (int i = 0; Client* const sender : senders) {
+      const auto ended = std::make_shared<std::optional<bool>>();
+      nodes().Begin(1 + i++ % 4, txn::KeepResult(sender->Run(text), ended));
     }
-    for (int i = 0; i < 8; ++i) {
-      EXPECT_TRUE(sql_.Await(absl::StrCat("sender", i)));
-      EXPECT_EQ(sql_.client(absl::StrCat("sender", i))->status(), absl::OkStatus());
-    }
+    nodes().RunFor(1ms);
+    EXPECT_TRUE(nodes().RunUntil([&] { return std::ranges::none_of(senders, &Client::running); }));
+    for (const Client* const sender : senders) EXPECT_EQ(sender->status(), absl::OkStatus());
     return nodes().world(1).loop(0).Now() - start;
   }
   // Returns the shards in which a range of these has a version.
@@ -71,11 +77,17 @@ class NotifyingCluster {
       shards.insert(gateway->map().Find(version.key)->group);
     return shards;
   }
-  std::set<storage::GroupId> ShardsWithMarks() {
+  std::set<storage::GroupId> ShardsOfStripes() {
     std::vector<storage::KeyRange> ranges;
     for (uint32_t stripe = 0; stripe < kStripes; ++stripe)
       ranges.push_back(storage::PrefixRange(StripePrefix(stripe, Striped::kNotifications)));
     return ShardsWritten(std::move(ranges));
+  }
+  size_t CountStripedRows() {
+    const std::unique_ptr<txn::ReadOnly> reads = nodes().gateway(1)->BeginReadOnly({});
+    txn::RangeReader rows(reads.get(), {.range = changes::StandbyDataRanges({}).front()});
+    rows.Keep([](const txn::ScannedRow& row) { return IsInStripe(row.key); });
+    return nodes().Await(1, rows.Count())->value();
   }
   bool HasNumberedRows() {
     return !ShardsWritten({storage::PrefixRange(SystemPrefix(SystemRows::kNotifications))}).empty();
@@ -96,6 +108,9 @@ TEST(Notifications, SendersShareTheirCommitWait) {
   EXPECT_LT(cluster.RunInEight("NOTIFY c"), 3 * kCommitWait);
   cluster.nodes().RunFor(1s);
   EXPECT_THAT(cluster.Heard(1), testing::SizeIs(8));
+  // With the counter of level 3, they take turns.
+  for (const int node : {1, 2, 3, 4}) cluster.nodes().world(node).level().Set(Level::k3);
+  EXPECT_GT(cluster.RunInEight("NOTIFY other"), 8 * kCommitWait);
 }
 
 TEST(Notifications, TheyAreWrittenInAllShardsAndHeardInOrder) {
@@ -106,7 +121,7 @@ TEST(Notifications, TheyAreWrittenInAllShardsAndHeardInOrder) {
     cluster.Run(1 + i % 3, absl::StrCat("NOTIFY c, '", sent.emplace_back(absl::StrCat(i)), "'"));
   cluster.nodes().RunFor(1s);
   EXPECT_EQ(cluster.Heard(4), sent);
-  EXPECT_THAT(cluster.ShardsWithMarks(), testing::SizeIs(txn::TransactionCluster::kGroups));
+  EXPECT_THAT(cluster.ShardsOfStripes(), testing::SizeIs(txn::TransactionCluster::kGroups));
   EXPECT_FALSE(cluster.HasNumberedRows());
 }
 
@@ -115,9 +130,27 @@ TEST(Notifications, AWriterUsesAStripeInItsOwnShard) {
   cluster.Run(1, "CREATE TABLE t (id int PRIMARY KEY)");
   for (int i = 0; i < 40; ++i)
     cluster.Run(1, absl::StrCat("INSERT INTO t VALUES (", i, "); NOTIFY c"));
-  const std::set<storage::GroupId> marked = cluster.ShardsWithMarks();
-  EXPECT_THAT(marked, testing::SizeIs(1));
-  EXPECT_EQ(marked, cluster.ShardsWritten(changes::StandbyDataRanges({})));
+  const std::set<storage::GroupId> striped = cluster.ShardsOfStripes();
+  EXPECT_THAT(striped, testing::SizeIs(1));
+  EXPECT_EQ(striped, cluster.ShardsWritten(changes::StandbyDataRanges({})));
+}
+
+TEST(Notifications, TheirRowsAreDeletedAndAListenerThatLagsStillHearsThem) {
+  NotifyingCluster cluster;
+  cluster.Run(4, "LISTEN c");
+  cluster.Run(4, "NOTIFY c, 'a'");
+  using runtime::NodeId;
+  cluster.nodes().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(4)}});
+  // The first sweep of node 1 also takes the row that node 4 cannot delete.
+  for (const auto& [payload, rows] : {std::pair("b", 2u), std::pair("c", 1u)}) {
+    cluster.Run(1, absl::StrCat("NOTIFY c, '", payload, "'"));
+    EXPECT_EQ(cluster.CountStripedRows(), rows);
+    cluster.nodes().RunFor(3s);
+    EXPECT_EQ(cluster.CountStripedRows(), 0u);
+  }
+  cluster.nodes().universe().Heal();
+  cluster.nodes().RunFor(15s);
+  EXPECT_THAT(cluster.Heard(4), ElementsAre("a", "b", "c"));
 }
 
 TEST(Notifications, AListenerHearsOnlyWhatFollowsItsListen) {
@@ -133,7 +166,7 @@ TEST(Notifications, AListenerHearsOnlyWhatFollowsItsListen) {
 TEST(Notifications, ManyMessagesOfOneTransactionKeepTheirOrder) {
   NotifyingCluster cluster;
   cluster.Run(1, "LISTEN c");
-  cluster.Run(1, "SELECT pg_notify('c', rpad(n::text, 30)) FROM generate_series(1, 12000) n");
+  cluster.Run(1, "SELECT pg_notify('c', rpad(n::text, 200)) FROM generate_series(1, 12000) n");
   const std::vector<std::string> heard = cluster.Heard(1);
   ASSERT_THAT(heard, testing::SizeIs(12000));
   for (size_t i = 0; i < heard.size(); ++i) ASSERT_EQ(std::stoul(heard[i]), i + 1);
@@ -154,7 +187,7 @@ TEST(Notifications, AFinalizeLosesAndRepeatsNone) {
     }
     cluster.Run(2, "NOTIFY c, 'b'");
     EXPECT_TRUE(cluster.HasNumberedRows());
-    EXPECT_THAT(cluster.ShardsWithMarks(), testing::IsEmpty());
+    EXPECT_THAT(cluster.ShardsOfStripes(), testing::IsEmpty());
 
     stored = Level::k4;
     level(1)->Set(Level::k4);
@@ -165,7 +198,7 @@ TEST(Notifications, AFinalizeLosesAndRepeatsNone) {
     for (const int node : {2, 3, 4}) level(node)->Set(Level::k4);
     cluster.Run(2, "NOTIFY c, 'f'");
     cluster.nodes().RunFor(1s);
-    EXPECT_THAT(cluster.ShardsWithMarks(), testing::Not(testing::IsEmpty()));
+    EXPECT_THAT(cluster.ShardsOfStripes(), testing::Not(testing::IsEmpty()));
     for (const int node : {1, 4})
       EXPECT_THAT(cluster.Heard(node), ElementsAre("a", "b", "c", "d", "e", "f"));
   }

@@ -188,7 +188,8 @@ Task<absl::Status> ChannelCommands::TakeEffect() {
   }
   // Clients expect their own messages with the reply to COMMIT. After a failure, a poll finds them.
   if (notifies())
-    (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.CatchUp(committed_))).IgnoreError();
+    (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.AfterCommit(committed_)))
+        .IgnoreError();
   co_return absl::OkStatus();
 }
 
