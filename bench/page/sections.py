@@ -99,6 +99,7 @@ SECTIONS = {
     "catalogs": Section("sql", "--only catalog --tables 2000", tables.catalogs),
     "vectors": Section("vectors", peers=(POSTGRESQL, PGVECTOR)),
     "sharing": Section("sessions", "--only cores,neighbours"),
+    "serial": Section("sessions", "--only serial"),
     "loops": Section("loops"),
     "calls": Section("runtime", table=tables.calls),
     "backup": Section("backup", "--part tools --nodes 3 --scale 3 --seconds 4"),

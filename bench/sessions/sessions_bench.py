@@ -5,12 +5,14 @@ Usage: sessions_bench.py ISOCHRON [--only NAME,...] [--against OTHER_ISOCHRON] [
   cores       the time that two clients need, against one client with half of the work
   neighbours  the delay of `SELECT 1` beside a statement that runs into its timeout
   cost        the CPU time of one-row statements; --against measures another build in turns
+  serial      which commits of three nodes wait for each other, at an epsilon of 25 ms
 """
 
 import argparse
 import contextlib
 import os
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
@@ -41,6 +43,12 @@ HEAVY = {
     "two series": COUNT + "generate_series(1, 1000000) a, generate_series(1, 1000000) b",
     "sort": "SELECT * FROM jt ORDER BY t DESC, x",
 }
+SERIAL_TABLES = (
+    "CREATE TABLE plain (id uuid PRIMARY KEY DEFAULT gen_random_uuid());"
+    "CREATE TABLE audited (LIKE plain INCLUDING ALL) WITH (audit = 'writes');"
+)
+INSERT = "INSERT INTO plain DEFAULT VALUES"
+NOTIFY = f"{INSERT} RETURNING pg_notify('c', id::text);\n"
 
 
 @contextlib.contextmanager
@@ -120,10 +128,51 @@ def report_cost(servers: list[Isochron], report: Report) -> None:
             report.record(f"{name}, against the other build", ratio, "x")
 
 
+def commit_rate(server: Isochron, script: str) -> float:
+    """Returns the transactions that eight clients commit in a second."""
+    return 8 / statistics.mean(latencies(server, script, "-T", "2", "-c", "8", "--max-tries=0"))
+
+
+def rate_with_listeners(server: Isochron, script: str) -> float:
+    """Like commit_rate(), while a session of each node listens."""
+    with contextlib.ExitStack() as listeners:
+        for node in server.nodes:
+            psql = listeners.enter_context(subprocess.Popen(
+                ["psql", "-XAt", "-h", node.host, "-p", str(node.sql_port), "-U", server.user],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+            assert psql.stdin is not None and psql.stdout is not None
+            print("LISTEN c;", file=psql.stdin, flush=True)
+            assert psql.stdout.readline() == "LISTEN\n"
+        return commit_rate(server, script)
+
+
+def report_serial(isochron: str, report: Report) -> None:
+    rates: dict[str, list[float]] = {}
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as nodes:
+        server = Isochron(os.path.abspath(isochron), folder, 3, clock="fixed:25ms")
+        nodes.callback(server.end)
+        server.psql(SERIAL_TABLES)
+        server.psql("ALTER DATABASE isochron SET isochron.track_transactions = on")
+        for _ in range(ROUNDS):
+            for name, run, script in (
+                ("plain", commit_rate, f"{INSERT};\n"),
+                ("inserts with NOTIFY", commit_rate, NOTIFY),
+                ("inserts with NOTIFY, and a listener on each node", rate_with_listeners, NOTIFY),
+                ("audited inserts", commit_rate, "INSERT INTO audited DEFAULT VALUES;\n"),
+                ("inserts with a tracked id", commit_rate, f"{INSERT} RETURNING txid_current();\n"),
+            ):
+                rates.setdefault(name, []).append(run(server, script))
+    for name, rounds in rates.items():
+        report.say(f"{name}: from {min(rounds):.1f} to {max(rounds):.1f} a second")
+    plain = ("plain inserts", statistics.median(rates.pop("plain")))
+    for name, rounds in rates.items():
+        report.record(name, statistics.median(rounds), "a second", against=plain)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("isochron")
-    parser.add_argument("--only", default="cores,neighbours,cost", help="%(default)s")
+    parser.add_argument("--only", default="cores,neighbours,cost,serial", help="%(default)s")
     parser.add_argument("--against", help="another build of isochron")
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
@@ -131,6 +180,8 @@ def main() -> None:
     if not set(names) <= set(parser.get_default("only").split(",")):
         parser.error(f"the parts are: {parser.get_default('only')}")
     report = Report()
+    if "serial" in names:
+        report_serial(flags.isochron, report)
     with contextlib.ExitStack() as nodes:
         servers = [nodes.enter_context(loaded_node(flags.isochron))]
         if "cores" in names:

@@ -24,14 +24,13 @@ class Isochron:
     user = "isochron"
 
     def __init__(
-        self, isochron: str, folder: str, count: int, *flags: str, first_prefix: Sequence[str] = ()
+        self, isochron: str, folder: str, count: int, *flags: str, first_prefix: Sequence[str] = (),
+        clock: str = "fixed:100us",
     ) -> None:
         """Starts `count` nodes. `first_prefix` precedes the command of the first."""
         self.name = "one node" if count == 1 else f"{count} nodes"
         # The nodes share one clock, so commit wait can be short, as in `isochron demo`.
-        self.nodes = [
-            Node(isochron, folder, number, clock="fixed:100us") for number in range(1, count + 1)
-        ]
+        self.nodes = [Node(isochron, folder, number, clock=clock) for number in range(1, count + 1)]
         self.nodes[0].prefix = list(first_prefix)
         if count == 1:
             self.nodes[0].start(*flags)
