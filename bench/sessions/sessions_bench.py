@@ -143,7 +143,8 @@ def rate_with_listeners(server: Isochron, script: str) -> float:
             assert psql.stdin is not None and psql.stdout is not None
             print("LISTEN c;", file=psql.stdin, flush=True)
             assert psql.stdout.readline() == "LISTEN\n"
-        return commit_rate(server, script)
+        rate = commit_rate(server, script)
+    return rate
 
 
 def report_serial(isochron: str, report: Report) -> None:
