@@ -18,6 +18,7 @@
 #include "sql/engine/jobs/features.h"
 #include "sql/engine/migration/features.h"
 #include "sql/engine/system/features.h"
+#include "sql/services/audit/features.h"
 #include "sql/services/backup/features.h"
 #include "sql/services/check/features.h"
 #include "sql/services/flashback/features.h"
@@ -107,9 +108,10 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 
 // Release 0.4.0.
 constexpr std::array kFeaturesOfLevel4 = {
-    feature::kOidRebuilds,   feature::kCorrectedResults, feature::kTrackingPrivilege,
-    feature::kCheckFindings, feature::kClusterTime,      feature::kMeasuredRecall,
-    feature::kEntryBounds,   feature::kSplitsIntoSets,
+    feature::kOidRebuilds,    feature::kCorrectedResults,     feature::kTrackingPrivilege,
+    feature::kCheckFindings,  feature::kClusterTime,          feature::kMeasuredRecall,
+    feature::kEntryBounds,    feature::kStripedNotifications, feature::kSpreadAuditRows,
+    feature::kSplitsIntoSets,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 
