@@ -187,6 +187,25 @@ TEST(FullDiskTest, DeletionsGetHalfOfWhatAnotherProgramLeaves) {
   EXPECT_EQ(trio.universe().violation().message(), "");
 }
 
+// Their records lie in the stripes, among the keys of tables.
+TEST(FullDiskTest, AuditedStatementsAndNotificationsUseTheReserve) {
+  Trio trio(1, [](simulated::NodeWorld* world, NodeOptions* options) {
+    UseSmallDisk(world, options);
+    options->front.audit = sql::AuditOptions{.folder = "audit"};
+  });
+  EXPECT_EQ(trio.Sql("CREATE TABLE t (n int PRIMARY KEY) WITH (audit = 'all')"), "");
+  EXPECT_EQ(trio.Sql("INSERT INTO t VALUES (1), (2), (3)"), "");
+  CrowdDisks(&trio, kLeastReserve * 7 / 8);
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM t"), "3");
+  EXPECT_EQ(trio.Sql("DELETE FROM t WHERE n = 1"), "");
+  EXPECT_EQ(trio.Sql("DELETE FROM big; NOTIFY c"), "");
+  EXPECT_TRUE(SaysDiskFull(trio.Sql("INSERT INTO t VALUES (4); NOTIFY c")));
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM isochron.audit_trail WHERE command = 'DELETE' "
+                     "AND event = 'write'"),
+            "1");
+  EXPECT_EQ(trio.universe().violation().message(), "");
+}
+
 // A compaction that runs out of space leaves its output behind, and the disk without a free byte.
 TEST(FullDiskTest, AFailedCompactionGivesItsSpaceBack) {
   Trio trio(1, UseSmallDisk);

@@ -15,6 +15,7 @@
 #include "paxos/signal.h"
 #include "runtime/metrics/metrics.h"
 #include "runtime/world/world.h"
+#include "storage/key_space.h"
 #include "storage/room.h"
 #include "truetime/truetime.h"
 #include "txn/calls/group_caller.h"
@@ -55,12 +56,19 @@ struct ShardContext {
     return now.latest;
   }
 
+  // A cluster with records of its own also has some under the last id of a part. No table has such
+  // an id (docs/formats.md, "Stripes").
+  bool IsOwnRecord(const Key& key) const {
+    if (options.records_end.empty()) return false;
+    return key < options.records_end || (storage::IdOfKey(key) + 1) % storage::kIdsPerPart == 0;
+  }
+
   // Refuses the writes if the group's disks have no room for their kind (PX-DISK-FULL).
   absl::Status CheckSpaceFor(const paxos::Group& group, const std::vector<Write>& writes) const {
     if (group.CheckSpace().ok()) return absl::OkStatus();
     storage::Room needed = storage::Room::kRecords;
     for (const Write& write : writes) {
-      if (write.key < options.records_end) continue;
+      if (IsOwnRecord(write.key)) continue;
       needed = std::max(needed, write.value ? storage::Room::kAll : storage::Room::kDeletions);
     }
     return group.CheckSpace(needed);

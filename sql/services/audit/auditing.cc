@@ -145,7 +145,7 @@ absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once
   record.of_change = true;
   SessionAuditor& auditor = SessionAuditor::Of(frame);
   record.number = ++auditor.changes;
-  // Other changes write system rows anyway, and a DROP must commit on a full disk.
+  // Other changes write system rows anyway.
   record.is_spread = record.event == "write" && auditor.Spreads();
   if (record.is_spread) auditor.has_spread_rows = true;
   const std::string kind = once_per_request ? KindOfRecord(frame, record) : "";
