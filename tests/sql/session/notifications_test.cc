@@ -14,7 +14,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/levels/cluster_level.h"
+#include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/placement_uses.h"
 #include "sql/engine/catalog/stripes.h"
 #include "sql/engine/types/error.h"
 #include "sql/services/changes/standby_keys.h"
@@ -235,6 +237,26 @@ TEST(Stripes, EachFoundingShardHasOneAndNoStandbyGetsThem) {
     EXPECT_FALSE(IsInStripe(storage::IdPrefix(IdOfStripe(stripe) - 1)));
     EXPECT_FALSE(IsInStripe(storage::IdPrefix(IdOfStripe(stripe) + 1)));
   }
+}
+
+// A placement that took a stripe would draw the records of all other tables into its regions.
+TEST(Stripes, NoPlacementSpansOne) {
+  const Catalog empty(1, ObjectSet());
+  const auto database = std::make_shared<DatabaseDefinition>(*empty.FindDatabase(kInitialDatabase));
+  database->placements = {{.name = "eu"}};
+  const auto placed_in = [](uint64_t part) {
+    const auto table = std::make_shared<Table>();
+    table->id = TableId(part * kIdsPerPart + storage::kFirstIdInPart);
+    table->name = absl::StrCat("t", part);
+    table->placement = "eu";
+    return table;
+  };
+  // Stripe 0 ends part 6, and stripe 1 ends part 14.
+  const Catalog catalog(
+      2, {database, placed_in(5), placed_in(6), placed_in(7), placed_in(14), placed_in(42)});
+  std::vector<bool> adjoins;
+  for (const PlacedRange& keys : PlacedRanges(catalog)) adjoins.push_back(keys.adjoins);
+  EXPECT_THAT(adjoins, ElementsAre(false, true, false, true, false));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/stripes.h"
 #include "storage/key_encoding.h"
 
 namespace sql {
@@ -45,6 +46,13 @@ bool HasKeysToPlace(const Table& table) {
   return !table.interleave_in || table.indexes.size() > 1;
 }
 
+bool HasStripeBetween(ObjectId low, ObjectId high) {
+  for (uint32_t stripe = 0; stripe < kStripes; ++stripe) {
+    if (low.value() < IdOfStripe(stripe) && IdOfStripe(stripe) < high.value()) return true;
+  }
+  return false;
+}
+
 // Collects the ranges of the objects, which must come in the order of their ids.
 class PlacedRangeList {
  public:
@@ -52,8 +60,11 @@ class PlacedRangeList {
     if (range.start == range.end) return;
     // No shard has the keys between two tables with dedicated shards.
     const bool covered = object.value() / kIdsPerPart < kOwnShardsPart || object == last_;
-    if (placement != nullptr)
-      ranges_.push_back({std::move(range), placement, object, last_placed_ && covered});
+    if (placement != nullptr) {
+      // A stripe has the records of all tables, so it must not follow the placement of some.
+      const bool adjoins = last_placed_ && covered && !HasStripeBetween(last_, object);
+      ranges_.push_back({std::move(range), placement, object, adjoins});
+    }
     last_ = object;
     last_placed_ = placement != nullptr;
   }
