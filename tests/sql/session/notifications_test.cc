@@ -18,6 +18,7 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/layout/placement_uses.h"
 #include "sql/engine/catalog/stripes.h"
+#include "sql/engine/coordination/notification_store.h"
 #include "sql/engine/types/error.h"
 #include "sql/services/changes/standby_keys.h"
 #include "storage/key_encoding.h"
@@ -172,6 +173,34 @@ TEST(Notifications, ManyMessagesOfOneTransactionKeepTheirOrder) {
   const std::vector<std::string> heard = cluster.Heard(1);
   ASSERT_THAT(heard, testing::SizeIs(12000));
   for (size_t i = 0; i < heard.size(); ++i) ASSERT_EQ(std::stoul(heard[i]), i + 1);
+}
+
+// These transactions have 156 MB together, which exceeds a window.
+TEST(Notifications, ALargeWindowIsReadInParts) {
+  constexpr size_t kMessages = 19'500;
+  constexpr size_t kAtOnce = 300;
+  NotifyingCluster cluster;
+  txn::TransactionCluster& nodes = cluster.nodes();
+  runtime::Timestamp after = nodes.program(1)->truetime().Now().earliest;
+  for (size_t sent = 0; sent < kMessages; sent += kAtOnce) {
+    cluster.Run(1, absl::StrCat("SELECT pg_notify('c', rpad(n::text, 7999)) FROM generate_series(",
+                                sent + 1, ", ", sent + kAtOnce, ") n"));
+  }
+  const runtime::Timestamp end = nodes.program(1)->truetime().Now().earliest;
+  ASSERT_LT(end - after, 5s);  // A longer window would end early anyway.
+  size_t heard = 0;
+  int windows = 0;
+  for (; after < end; ++windows) {
+    const NotificationWindow window =
+        nodes.Await(1, ReadNotifications(&nodes.world(1).level(), nodes.gateway(1), after, end))
+            ->value();
+    for (const NotificationEntry& entry : window.entries) {
+      for (const auto& message : entry.messages) ASSERT_EQ(std::stoul(message->payload), ++heard);
+    }
+    after = window.through;
+  }
+  EXPECT_GT(windows, 1);
+  EXPECT_EQ(heard, kMessages);
 }
 
 // Node 1 learns of the finalize first. Node 2 sends without knowing of it, and node 4 listens.
