@@ -115,7 +115,7 @@ wire::ChangeRequest ToRequest(const Order& order) {
   request.set_loop(order.loop);
   request.set_role(static_cast<isochron::paxos::Member::Role>(order.role));
   request.set_key(order.at);
-  if (order.within != storage::KeySet()) {
+  if (order.within != storage::KeySet("", "")) {
     request.mutable_within()->set_start(order.within.span().start);
     request.mutable_within()->set_end(order.within.span().end);
     request.mutable_within()->set_inner(order.within.EncodeInner());

@@ -33,7 +33,7 @@ const char* KindName(Order::Kind kind) {
 
 std::string ToText(const Order& order, absl::string_view at) {
   std::string text = absl::StrCat("shard ", order.group.value(), ": ", KindName(order.kind));
-  if (order.within != storage::KeySet()) {
+  if (order.within != storage::KeySet("", "")) {
     absl::StrAppend(&text, " off ", order.within.size(),
                     order.within.size() == 1 ? " range" : " ranges");
   }

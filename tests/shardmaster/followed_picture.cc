@@ -55,7 +55,7 @@ void Split(const Order& order, Picture* picture) {
   const auto whole = Find(picture, order.group);
   ASSERT_GT(order.at, whole->keys.span().start) << order;
   ASSERT_TRUE(whole->keys.span().Contains(order.at)) << order;
-  ASSERT_TRUE(picture->splits_into_sets || order.within == storage::KeySet()) << order;
+  ASSERT_TRUE(picture->splits_into_sets || order.within == storage::KeySet("", "")) << order;
   whole->load.requests /= 2;
   whole->load.writes /= 2;
   whole->load.middle = {};

@@ -208,7 +208,7 @@ absl::Status CheckLeads(const GroupPtr& group) {
 Task<absl::Status> ShardServer::Core::Split(GroupId group, SplitOrder order) {
   CO_ASSIGN_OR_RETURN(const Here here, Find(group.value()));
   CO_RETURN_IF_ERROR(CheckLeads(here.group));
-  if (order.within != KeySet() &&
+  if (order.within != KeySet("", "") &&
       !context_.world.level().Allows(runtime::feature::kSplitsIntoSets)) {
     co_return absl::FailedPreconditionError("the cluster's level allows a split only at one key");
   }

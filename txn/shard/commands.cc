@@ -201,7 +201,7 @@ std::string Encode(const Split& split) {
   out.set_child(split.child.value());
   out.set_floor(split.floor.nanoseconds());
   out.set_locks(split.locks);
-  if (split.within != KeySet()) wire::Encode(split.within, out.mutable_within());
+  if (split.within != KeySet("", "")) wire::Encode(split.within, out.mutable_within());
   return Finish(Tag::kSplit, out);
 }
 
