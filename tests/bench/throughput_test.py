@@ -77,6 +77,13 @@ class Simulated(unittest.TestCase):
         self.assertEqual((whole["shards"], cut["shards"]), (1, 3))
         self.assertGreater(cut["entries"], 1.5 * whole["entries"])
 
+    def test_the_master_splits_plain_tables_between_their_tenants(self):
+        flags = "--layout plain --nodes 4 --branches 40 --slower 2 --seconds 30 --window 2"
+        [ending] = endings(flags)
+        self.assertEqual((ending["shards"], ending["leaders"]), (4, 4))
+        self.assertLess(ending["entries"], 1.1)
+        self.assertLess(ending["busiest %"], 30)
+
     def test_bad_flags_are_refused(self):
         for flags, complaint in [
             ("--fit", "--fit needs --on real"),
