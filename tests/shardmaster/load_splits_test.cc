@@ -88,6 +88,13 @@ TEST(LoadSplitsTest, ASplitThatWouldCutMostTransactionsIsRefused) {
     SaturatedCluster cluster(nodes, RandomTransfers(nodes));
     EXPECT_EQ(CountSplits(cluster.Run(60)), 0) << "SH-CUT: a split that cannot pay";
   }
+  // The busy node has no clients here, so only the lack of idle time speaks against the split.
+  SaturatedCluster cluster(6, [](Random* random) {
+    txn::LoadSample sample = RandomTransfers(3)(random);
+    sample.client = NodeId(sample.client.value() + 3);
+    return sample;
+  });
+  EXPECT_EQ(CountSplits(cluster.Run(30)), 0) << "SH-CUT: a split that cannot pay";
 }
 
 TEST(LoadSplitsTest, BelowLevel4OrInATableSplitByHandNoSetsAreMade) {
