@@ -87,7 +87,8 @@ Lead::Lead(const SampledKeys* keys, size_t span)
   for (const Touch& touch : touches) ++all[touch.sample];
   std::vector<size_t> seen(ranks_.size());
   for (const Touch& touch : touches) {
-    if (seen[touch.sample]++ != (all[touch.sample] - 1) / 2) continue;
+    // Of two middle keys, samples take the lower and the higher in turns.
+    if (seen[touch.sample]++ != (all[touch.sample] - 1 + touch.sample % 2) / 2) continue;
     ranks_[touch.sample] = order_.size();
     order_.push_back(&touch);
     before_.push_back(before_.back() + keys_.samples[touch.sample].weight);
