@@ -87,7 +87,7 @@ Lead::Lead(const SampledKeys* keys, size_t span)
   for (const Touch& touch : touches) ++all[touch.sample];
   std::vector<size_t> seen(ranks_.size());
   for (const Touch& touch : touches) {
-    // Of two middle keys, samples take the lower and the higher in turns.
+    // Samples with two middle keys take the lower and the higher in turns.
     if (seen[touch.sample]++ != (all[touch.sample] - 1 + touch.sample % 2) / 2) continue;
     ranks_[touch.sample] = order_.size();
     order_.push_back(&touch);

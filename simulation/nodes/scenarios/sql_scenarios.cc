@@ -235,7 +235,7 @@ void DemandAuditLines(Universe* universe, std::vector<std::string> ids) {
 }
 
 // A fault may prevent the finalize.
-Task<absl::Status> FinalizeAfter(Duration pause, SessionConnector* connector) {
+runtime::Task<absl::Status> FinalizeAfter(Duration pause, SessionConnector* connector) {
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
   workload::PatientClient client(connector, {});
   (co_await client.RunOnce("SELECT isochron.finalize()")).IgnoreError();

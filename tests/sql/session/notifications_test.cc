@@ -34,7 +34,8 @@ using testing::ElementsAre;
 
 class NotifyingCluster {
  public:
-  explicit NotifyingCluster(txn::TransactionClusterOptions options = {}) : sql_(1, options) {}
+  explicit NotifyingCluster(txn::TransactionClusterOptions options = {})
+      : sql_(1, std::move(options)) {}
 
   SqlCluster& sql() { return sql_; }
   txn::TransactionCluster& nodes() { return sql_.cluster(); }
@@ -82,6 +83,7 @@ class NotifyingCluster {
   }
   std::set<storage::GroupId> ShardsOfStripes() {
     std::vector<storage::KeyRange> ranges;
+    ranges.reserve(kStripes);
     for (uint32_t stripe = 0; stripe < kStripes; ++stripe)
       ranges.push_back(storage::PrefixRange(StripePrefix(stripe, Striped::kNotifications)));
     return ShardsWritten(std::move(ranges));
