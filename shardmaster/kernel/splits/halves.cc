@@ -119,7 +119,8 @@ bool Lead::FollowsClients() const {
   return expected >= kExpectedMin && changes < expected / 2;
 }
 
-// At each rank, the span is divided so that its halves have as many keys as those of the samples.
+// Counts, for each rank, the span's keys that would lie in the other half than their transaction.
+// The span's boundary is put after as many keys as the transactions of the low half have in it.
 void Lead::AddMisplaced(const Span& span, absl::Span<const size_t> allowed,
                         std::vector<double>* costs) const {
   std::vector<const Key*> keys;
@@ -242,8 +243,8 @@ size_t Follower::CountAssigned(const Span& span) const {
   }));
 }
 
-// Returns the boundary of the leading span for another. If that has other values in its keys, it
-// returns the end of the span that puts the samples on the same side.
+// Returns the span's boundary at the same tenant as in the leading span. If the samples show that
+// the span's keys do not begin with tenants, the whole span goes to one half.
 Key Follower::Borrow(const Span& span, const Span& leading, const Key& tenant) const {
   Key borrowed = keys_.layout->family_start(span.prefix + tenant);
   const auto is_in_lead = [&](const Touch& touch) {

@@ -48,7 +48,7 @@ std::optional<Cut> FindBestCut(const Ledger& ledger, size_t shard, const Homes& 
   request.into_sets = true;
   std::optional<Cut> sets = FindCut(ledger.picture(), whole, request);
   if (!sets) return in_order;
-  // A cut that leaves the shard nearly whole is the worst.
+  // A cut that spreads the load beats one that does not, however little work the latter adds.
   const auto cost = [](const Cut& cut, double margin) {
     return std::pair(cut.busiest > kBusiestMax * cut.work, cut.busiest + cut.work + margin);
   };
