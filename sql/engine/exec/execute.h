@@ -53,7 +53,8 @@ struct CursorHints {
   // Returns only the hints that set the pace.
   CursorHints Pace() const { return {.rows = rows, .alternate = alternate}; }
   bool empty() const {
-    return !sets_pace() && !any_order && matches == nullptr && top == nullptr && omitted == nullptr;
+    return !sets_pace() && !any_order && !may_pause && matches == nullptr && top == nullptr &&
+           omitted == nullptr;
   }
 
   // How many rows the caller will need, to limit read-ahead. It may still fetch more.
@@ -62,6 +63,9 @@ struct CursorHints {
   // row at a time, and makes no call for the next row until it is asked for that.
   bool alternate = false;
   bool any_order = false;  // The cursor may return its rows in any order.
+  // A vector search may return the empty batch before it takes locks that other partitions can make
+  // needless. Unless it has ended(), the caller calls Next() again after it has read those.
+  bool may_pause = false;
   // These name the only rows that the caller will use, so that a scan can drop the others at the
   // shards. The cursor may still return them.
   const JoinFilter* matches = nullptr;

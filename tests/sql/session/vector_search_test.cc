@@ -203,6 +203,37 @@ TEST(VectorSearchTest, AnOpenSearchStopsNeitherInsertsNorSteps) {
   EXPECT_EQ(table.Problems(), "");
 }
 
+TEST(VectorSearchTest, SmallPartitionsAreLockedOnlyIfTheWholeSearchEndsBelowItsLimit) {
+  GrowingVectors table;
+  table.Ask("CREATE TABLE parts (id int PRIMARY KEY, v vector(3)) PARTITION BY RANGE (id)");
+  for (int part = 0; part < 4; ++part) {
+    table.Ask(
+        absl::Substitute("CREATE TABLE part$0 PARTITION OF parts FOR VALUES FROM ($1) TO ($2)",
+                         part, 100 * part, 100 * (part + 1)));
+  }
+  // The first and the last partition are empty, and the others have fewer rows than the LIMIT.
+  table.Ask(
+      "CREATE INDEX ON parts USING hnsw (v vector_l2_ops);"
+      "INSERT INTO parts SELECT i, ARRAY[i, 0, 0] FROM generate_series(197, 202) i; ANALYZE parts");
+  const std::string search = "BEGIN; SELECT id FROM parts ORDER BY v <-> '[0,0,0]' LIMIT ";
+  const auto inserts_that_wait = [&table] {
+    int waiting = 0;
+    for (int id = 50; id < 400; id += 100) {
+      waiting += table.Waits(absl::Substitute(
+          "INSERT INTO parts VALUES ($0, '[900,0,0]'); DELETE FROM parts WHERE id = $0", id));
+    }
+    return waiting;
+  };
+  const std::string keep_locks = "; INSERT INTO items VALUES (1, '[1,1,1]')";
+  EXPECT_EQ(table.Ask(search + "5" + keep_locks, "open"), "197 198 199 200 201");
+  EXPECT_EQ(inserts_that_wait(), 0);
+  table.Ask("ROLLBACK", "open");
+  EXPECT_EQ(table.Ask(search + "7" + keep_locks, "open"), "197 198 199 200 201 202");
+  EXPECT_EQ(inserts_that_wait(), 4);
+  table.Ask("ROLLBACK", "open");
+  EXPECT_EQ(table.Problems(), "");
+}
+
 TEST(VectorSearchTest, AScanOfSeveralLeavesSeesTheOwnWritesInEach) {
   GrowingVectors table;
   table.Ask(table.Insertion(1500));

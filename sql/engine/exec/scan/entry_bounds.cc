@@ -1,12 +1,15 @@
 #include "sql/engine/exec/scan/entry_bounds.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 
+#include "absl/strings/match.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/binary_format.h"
 #include "storage/coding.h"
+#include "storage/files/row_block.h"
 #include "storage/key_encoding.h"
 
 namespace sql {
@@ -47,17 +50,20 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   void Add(absl::string_view key, absl::string_view value) override {
     const absl::string_view prefix = key.substr(0, program_.leaves_.front().size());
     if (prefix != prefix_) BeginLeaf(prefix);
-    if (!is_wanted_) return;
-    const VectorIndex::HomeEntry entry = VectorIndex::AtHome(leaf_, value);
-    const auto target =
-        std::ranges::lower_bound(program_.targets_, entry.leaf, {}, &LeafTarget::home);
-    if (target == program_.targets_.end() || target->home != entry.leaf)
-      return Emit(txn::Key(key), std::string(value));
-    ++entries_;
-    const double least = target->LeastDistance(entry.value);
-    if (least > program_.farthest_) return;
-    storage::AppendFixed64(std::bit_cast<uint64_t>(least), &bounds_);
-    storage::AppendBytes(key.substr(prefix.size()), &bounds_);
+    if (is_wanted_) AddInLeaf(key, value);
+  }
+  // It reads all keys and finds all values first, so that those reads of memory overlap.
+  void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
+                absl::Span<const uint16_t> rows) override {
+    if (rows.empty()) return;
+    if (!Gather(*block, rows)) return Pass::AddBlock(block, rows);
+    const absl::string_view prefix = keys_.front().substr(0, program_.leaves_.front().size());
+    if (!absl::StartsWith(keys_.back(), prefix)) {
+      for (size_t i = 0; i < rows.size(); ++i) Add(keys_[i], values_[i]);
+      return;
+    }
+    if (prefix != prefix_) BeginLeaf(prefix);
+    for (size_t i = 0; is_wanted_ && i < rows.size(); ++i) AddInLeaf(keys_[i], values_[i]);
   }
   bool is_costly() const override { return false; }
   size_t output_bytes() const override { return emitted_bytes_ + bounds_.size(); }
@@ -68,6 +74,41 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   }
 
  private:
+  // Fills `keys_` and `values_`. Returns false unless the block has each value in one piece.
+  bool Gather(const storage::RowBlock& block, absl::Span<const uint16_t> rows) {
+    if (key_buffers_.size() < rows.size()) key_buffers_.resize(rows.size());
+    keys_.resize(rows.size());
+    values_.resize(rows.size());
+    std::string pieces;
+    for (size_t i = 0; i < rows.size(); ++i) {
+      const absl::StatusOr<absl::string_view> value = block.ReadValue(rows[i], &pieces);
+      const absl::StatusOr<absl::string_view> key = block.ReadKey(rows[i], &key_buffers_[i]);
+      if (!key.ok() || !value.ok() || !pieces.empty()) return false;
+      __builtin_prefetch(value->data());
+      keys_[i] = *key;
+      values_[i] = *value;
+    }
+    return true;
+  }
+
+  void AddInLeaf(absl::string_view key, absl::string_view value) {
+    const VectorIndex::HomeEntry entry = VectorIndex::AtHome(leaf_, value);
+    if (target_ == nullptr || target_->home != entry.leaf) {
+      const auto found =
+          std::ranges::lower_bound(program_.targets_, entry.leaf, {}, &LeafTarget::home);
+      if (found == program_.targets_.end() || found->home != entry.leaf)
+        return Emit(txn::Key(key), std::string(value));
+      target_ = &*found;
+    }
+    ++entries_;
+    const double least = target_->LeastDistance(entry.value);
+    if (least > program_.farthest_) return;
+    static_assert(std::endian::native == std::endian::little);  // As AppendFixed64() writes it.
+    const auto bytes = std::bit_cast<std::array<char, sizeof(double)>>(least);
+    bounds_.append(bytes.data(), bytes.size());
+    storage::AppendBytes(key.substr(std::min(key.size(), prefix_.size())), &bounds_);
+  }
+
   void Emit(txn::Key key, std::string value) {
     emitted_bytes_ += key.size() + value.size();
     output_.push_back({std::move(key), std::move(value)});
@@ -96,6 +137,11 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   size_t leaf_ = 0;
   uint64_t entries_ = 0;
   std::string bounds_;
+
+  const LeafTarget* target_ = nullptr;  // That of the last entry.
+  std::vector<std::string> key_buffers_;
+  std::vector<absl::string_view> keys_;
+  std::vector<absl::string_view> values_;
 
   std::vector<txn::ScannedRow> output_;
   size_t emitted_bytes_ = 0;

@@ -21,6 +21,7 @@
 #include "sql/engine/exec/scan/entry_bounds.h"
 #include "sql/engine/exec/scan/index_reader.h"
 #include "sql/engine/exec/scan/inverted_scan.h"
+#include "sql/engine/exec/scan/near_candidates.h"
 #include "sql/engine/exec/usage_tally.h"
 #include "sql/engine/exec/vector_upkeep.h"
 #include "sql/engine/expression/vectors/recall.h"
@@ -73,13 +74,22 @@ class NearestScanCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!target_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { Begin(); }));
-    if (table_scan_ != nullptr) co_return co_await table_scan_->Next();
+    if (table_scan_ != nullptr) {
+      CO_ASSIGN_OR_RETURN(Batch rows, co_await table_scan_->Next());
+      ended_ = rows.empty();
+      co_return rows;
+    }
     while (true) {
       if (walk_.grown == nullptr) CO_RETURN_IF_ERROR(co_await RankLeaves());
       std::vector<txn::Key> keys;
       if (!reader_.has_more()) {
         while (ChooseLeaves()) CO_RETURN_IF_ERROR(co_await ReadEntries());
-        if (walk_.candidates.empty() && !BeginAgainWithLocks()) break;
+        if (walk_.candidates.empty()) {
+          if (!NeedsLocks()) break;
+          if (std::exchange(may_pause_, false)) co_return Batch();
+          takes_hints_ = false;
+          walk_ = {};
+        }
         keys = TakeCandidates();
         if (keys.empty()) continue;
       }
@@ -89,7 +99,13 @@ class NearestScanCursor final : public Cursor {
       if (!found.rows.empty()) co_return std::move(found.rows);
     }
     ReportImbalance();
+    ended_ = true;
     co_return Batch();
+  }
+  bool ended() const override { return ended_; }
+  bool TakeHints(const CursorHints& hints) override {
+    may_pause_ |= hints.may_pause;
+    return false;
   }
 
  private:
@@ -104,12 +120,6 @@ class NearestScanCursor final : public Cursor {
     size_t leaf = 0;
     txn::KeyRange range;
   };
-  struct Candidate {
-    double least_distance = 0;
-    txn::Key row;
-
-    friend auto operator<=>(const Candidate&, const Candidate&) = default;
-  };
   // One walk through the leaves.
   struct Walk {
     std::optional<runtime::Timestamp> hints_at;  // Set if it reads entries without locks.
@@ -119,7 +129,7 @@ class NearestScanCursor final : public Cursor {
     std::vector<Unread> unread;         // They ascend.
     bool has_rests = false;             // Whether an earlier scan has left them.
     bool has_read_nulls = false;
-    std::vector<Candidate> candidates;  // In no order.
+    NearCandidates candidates;
     uint64_t entries = 0;
   };
 
@@ -152,12 +162,7 @@ class NearestScanCursor final : public Cursor {
 
   // SC-VECTORS: a search may miss a row, but one that ends below its LIMIT says that there are no
   // more rows. Only locks keep that true.
-  bool BeginAgainWithLocks() {
-    if (!walk_.hints_at || cutoff() != kNoCutoff) return false;
-    takes_hints_ = false;
-    walk_ = {};
-    return true;
-  }
+  bool NeedsLocks() const { return walk_.hints_at && cutoff() == kNoCutoff; }
 
   double cutoff() const {
     const Datum& value = context_.variables[plan_.nearest->cutoff];
@@ -168,7 +173,8 @@ class NearestScanCursor final : public Cursor {
   // away as a larger number of the nearest did when the index was measured.
   size_t RequiredLeaves() const {
     const RecallMeasure& measure = walk_.measure;
-    auto nearest = static_cast<double>(std::max(wanted_rows_, fetched_ / 2));
+    auto nearest =
+        static_cast<double>(std::max(wanted_rows_, std::min(fetched_ / 2, fetched_for_limit_)));
     if (measure.leaves > 0 && !walk_.leaves.empty()) {
       const uint64_t expected =
           std::min<uint64_t>(walk_.leaves.size(), measure.for_ten) * measure.rows / measure.leaves;
@@ -182,8 +188,7 @@ class NearestScanCursor final : public Cursor {
   // Returns whether entries must be read before the next fetch. They are then in `unread`.
   bool ChooseLeaves() {
     const double farthest = cutoff();
-    std::erase_if(walk_.candidates,
-                  [&](const Candidate& one) { return one.least_distance > farthest; });
+    walk_.candidates.DropBeyond(farthest);
     if (walk_.candidates.size() >= kNearestCandidatesMax) return false;
     if (!walk_.unread.empty()) return true;
     const bool starves = walk_.candidates.empty() && farthest == kNoCutoff;
@@ -284,7 +289,7 @@ class NearestScanCursor final : public Cursor {
     const double farthest = cutoff();
     const auto add = [&](double least, absl::string_view row) {
       if (least > farthest) return;
-      walk_.candidates.push_back({least, txn::Key(row)});
+      walk_.candidates.Add(least, row);
     };
     for (const auto& [key, value] : page) {
       const size_t leaf = index_.LeafOfKey(key);
@@ -305,19 +310,11 @@ class NearestScanCursor final : public Cursor {
 
   // Returns the keys of the next rows to fetch.
   std::vector<txn::Key> TakeCandidates() {
-    std::vector<Candidate>& candidates = walk_.candidates;
-    const size_t count =
-        std::min({std::max(wanted_rows_, fetched_), kFetchRowsMax, candidates.size()});
-    // Only these are sorted, because the cutoff that they give drops most of the others.
-    std::partial_sort(candidates.rbegin(), candidates.rbegin() + static_cast<ptrdiff_t>(count),
-                      candidates.rend());
-    std::vector<txn::Key> keys;
-    for (size_t i = 0; i < count; ++i) {
-      txn::Key key = std::move(candidates.back().row);
-      candidates.pop_back();
-      if (!IsRepeated(key)) keys.push_back(std::move(key));
-    }
-    fetched_ += count;
+    std::vector<txn::Key> keys =
+        walk_.candidates.TakeNearest(std::min(std::max(wanted_rows_, fetched_), kFetchRowsMax));
+    fetched_ += keys.size();
+    if (cutoff() == kNoCutoff) fetched_for_limit_ = fetched_;
+    std::erase_if(keys, [this](const txn::Key& key) { return IsRepeated(key); });
     return keys;
   }
 
@@ -350,6 +347,8 @@ class NearestScanCursor final : public Cursor {
   IndexReader reader_;
   const VectorIndex index_;
   bool takes_hints_;
+  bool may_pause_ = false;
+  bool ended_ = false;
   // Begin() sets one of these two.
   std::optional<VectorTarget> target_;
   CursorPtr table_scan_;
@@ -359,6 +358,7 @@ class NearestScanCursor final : public Cursor {
   Walk walk_;
   absl::flat_hash_set<txn::Key> taken_;
   size_t fetched_ = 0;
+  size_t fetched_for_limit_ = 0;  // The later ones are fetched because their bounds are loose.
 };
 
 class NearestInputCursor final : public Cursor {

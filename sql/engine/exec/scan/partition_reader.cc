@@ -83,6 +83,11 @@ void GiveHintsToLeaf(ScanHints hints, const LeafScan& leaf, Cursor* cursor) {
     cursor->Hint({.top = &*hints.top});
 }
 
+bool SearchesVectors(const LeafScan& leaf) {
+  const auto* const scan = std::get_if<ScanPlan>(&leaf.plan->node);
+  return scan != nullptr && scan->index != nullptr && scan->index->of_vectors();
+}
+
 class PartitionScanCursor final : public Cursor, public WorkParts {
  public:
   PartitionScanCursor(const ScanPlan* plan, ExecutionContext* context)
@@ -98,12 +103,13 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
     for (; left_ > 0 && !drained_.empty(); drained_.pop_back()) {
       Chain& chain = *drained_.back();
-      while (chain.rows.empty() && (chain.cursor != nullptr || !chain.leaves.empty())) {
+      while (chain.rows.empty() && HasMore(&chain)) {
         const bool opens = chain.cursor == nullptr;
         if (opens) CO_RETURN_IF_ERROR(OpenNextLeaf(&chain));
+        if (opens && SearchesVectors(*chain.scan)) chain.cursor->Hint({.may_pause = true});
         CO_ASSIGN_OR_RETURN(chain.rows,
                             co_await (opens ? FirstRowsOf(&chain) : chain.cursor->Next()));
-        if (chain.rows.empty()) chain.cursor.reset();
+        if (chain.rows.empty()) LeaveLeaf(&chain);
       }
       if (chain.rows.empty()) continue;
       CO_RETURN_IF_ERROR(Guarded([&] {
@@ -174,6 +180,10 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
  private:
   static constexpr uint64_t kNoLimit = std::numeric_limits<uint64_t>::max();
 
+  struct PausedLeaf {
+    const LeafScan* scan = nullptr;
+    CursorPtr cursor;
+  };
   // Leaves that are read one after the other.
   struct Chain {
     std::vector<size_t> leaves;  // Those that are still to be opened, the next one last.
@@ -182,8 +192,9 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     CursorPtr cursor = {};
     std::optional<LeafRows> conversion = {};
     Batch rows = {};
-    size_t next = 0;   // A position in `rows`.
-    size_t bytes = 0;  // Their share of `memory_`.
+    size_t next = 0;                      // A position in `rows`.
+    size_t bytes = 0;                     // Their share of `memory_`.
+    std::vector<PausedLeaf> paused = {};  // They go on after the last of `leaves`.
   };
 
   // A scan with keys to compute cannot tell its leaves before it begins.
@@ -281,6 +292,23 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     if (ahead_ == nullptr || asked_ == certain_.size() || certain_[asked_] != chain->leaf)
       return chain->cursor->Next();
     return ahead_->Run(asked_++, certain_.size(), chain->cursor->Next());
+  }
+
+  // Returns whether the chain has a cursor, or a leaf to open. It resumes a leaf if it has neither.
+  bool HasMore(Chain* chain) const {
+    if (chain->cursor != nullptr || !chain->leaves.empty()) return true;
+    if (chain->paused.empty()) return false;
+    chain->scan = chain->paused.back().scan;
+    chain->cursor = std::move(chain->paused.back().cursor);
+    chain->conversion.emplace(&plan_, chain->scan, context_.catalog);
+    chain->paused.pop_back();
+    return true;
+  }
+
+  static void LeaveLeaf(Chain* chain) {
+    CursorPtr cursor = std::move(chain->cursor);
+    if (SearchesVectors(*chain->scan) && !cursor->ended())
+      chain->paused.push_back({chain->scan, std::move(cursor)});
   }
 
   absl::Status OpenNextLeaf(Chain* chain) {

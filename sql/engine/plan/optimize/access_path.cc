@@ -83,6 +83,8 @@ class PathChooser {
         KeepCheaper(NearestPathOf(request_, index, selectivity_), &nearest);
       KeepCheaper(std::move(path), &best);
     }
+    if (nearest && nearest->index->of_vectors() && ScanLocksForLittleGain(*best))
+      best = std::exchange(nearest, std::nullopt);
     // A guess cannot tell whether a search by distance reads less than a lookup.
     if (nearest &&
         (nearest->index->of_vectors() || best->spans.empty() || estimator_.Knows(request_.table)))
@@ -95,6 +97,14 @@ class PathChooser {
       if (std::optional<AccessPath> united = UnionFor(i, best->cost)) best = std::move(united);
     }
     return *std::move(best);
+  }
+
+  // A scan of a small table is a little faster than a vector search, but stops all inserts.
+  bool ScanLocksForLittleGain(const AccessPath& scan) {
+    constexpr double kSmallTableRows = 2000;
+    constexpr double kSelectiveShare = 0.02;
+    return scan.spans.empty() && request_.table.rows <= kSmallTableRows &&
+           selectivity_ >= kSelectiveShare && estimator_.TakesLocks();
   }
 
   bool FixesUniqueKey(const Index& index) {
