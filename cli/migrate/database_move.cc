@@ -285,8 +285,9 @@ absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
   const std::string names = absl::StrJoin(missing, ", ");
   if (!options_.skip_refused) {
     return absl::FailedPreconditionError(
-        absl::StrCat(to->client().address(), " lacks ", names,
-                     "; create them, or add --skip-refused to leave them behind"));
+        absl::StrCat(to == &source_ ? "PostgreSQL" : "Isochron", " lacks ", names,
+                     "; create them there after SET default_transaction_read_only = off, or add "
+                     "--skip-refused to leave them behind"));
   }
   TellOfMove("These tables and sequences do not move: " + names + ".");
   return absl::OkStatus();
@@ -343,7 +344,10 @@ absl::Status DatabaseMove::CopyUnpublishedTables() {
 }
 
 absl::Status DatabaseMove::CheckFollower() {
-  if (HasWayBack()) RETURN_IF_ERROR(ChooseTables(&*target_, &source_));
+  RETURN_IF_ERROR(HasWayBack() ? ChooseTables(&*target_, &source_)
+                               : ChooseTables(&source_, &*target_));
+  if (stage_ == kStageWayBack)
+    RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_.size()));
   if (stage_ != kStageWaiting)
     RETURN_IF_ERROR(Follower(stage_ == kStageWayBack ? &source_ : &*target_).AwaitPresent());
   TellOfMove(stage_ == kStageWaiting ? "PostgreSQL waits, and --go-back copies the changed tables."
@@ -407,18 +411,7 @@ absl::Status DatabaseMove::GoBack() {
     RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
     return End();
   }
-  ASSIGN_OR_RETURN(
-      const std::string unknown,
-      source_.Value(absl::StrCat(
-          "SELECT count(*) < ", tables_.size(),
-          " FROM pg_subscription_rel r JOIN "
-          "pg_subscription s ON s.oid = r.srsubid WHERE srsubstate = 'r' AND subname = ",
-          QuotedText(name_))));
-  if (unknown == "t") {
-    return absl::FailedPreconditionError(
-        absl::StrCat("PostgreSQL does not follow all tables; run ALTER SUBSCRIPTION ", name_,
-                     " REFRESH PUBLICATION there and wait for the copy, or add --copy"));
-  }
+  RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_.size()));
   RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_, &*target_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
   return End();

@@ -48,6 +48,23 @@ std::string WayBackStatement(const Side& postgresql, const Side& isochron,
   return SubscriptionTo(isochron.ConnectionString(), postgresql, name, "");
 }
 
+absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name, size_t tables) {
+  ASSIGN_OR_RETURN(
+      const std::string lacks_some,
+      postgresql->Value(absl::StrCat(
+          "SELECT count(*) < ", tables,
+          " FROM pg_subscription_rel r JOIN "
+          "pg_subscription s ON s.oid = r.srsubid WHERE srsubstate = 'r' AND subname = ",
+          QuotedText(name))));
+  if (lacks_some != "t") return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "PostgreSQL does not follow all tables; there, run SET default_transaction_read_only = off "
+      "and then ALTER SUBSCRIPTION ",
+      name,
+      " REFRESH PUBLICATION, and wait for the copy; or go "
+      "back with --go-back --copy"));
+}
+
 absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const Side& isochron,
                                                   const std::string& name, bool connects) {
   ASSIGN_OR_RETURN(Side session, postgresql.NewSession());

@@ -801,6 +801,25 @@ class Stuck(Case):
         self.assertIn("checksums are equal. Tables: 2. Rows: 5.", self.migrate("--go-back --copy"))
         self.assertEqual([], self.target.lines("SELECT slot_name FROM pg_replication_slots"))
 
+    def test_the_check_names_a_new_table_and_its_remedy_works(self):
+        self.start(1)
+        self.source.psql("CREATE TABLE t (n int PRIMARY KEY)")
+        self.migrate()
+        writable = "SET default_transaction_read_only = off"
+        self.source.psql("CREATE TABLE early AS SELECT 1 n")
+        self.assertRegex(self.migrate("--check", 1), "Isochron lacks public.early.*" + writable)
+        self.target.psql(writable + ";\nCREATE TABLE early (n int)")
+        self.migrate("--cut-over --way-back --accept-schema-changes")
+
+        self.source.psql(writable + ";\nCREATE TABLE late (n int PRIMARY KEY)")
+        self.target.psql("CREATE TABLE late (n int PRIMARY KEY); INSERT INTO late VALUES (1)")
+        remedy = re.search("run (SET .*) and then (ALTER .* PUBLICATION)",
+                           self.migrate("--check", 1))
+        self.source.psql(";\n".join(remedy.groups()))
+        until("the copy", lambda: self.source.lines(
+            "SELECT DISTINCT srsubstate FROM pg_subscription_rel") == ["r"])
+        self.assertIn("checksums are equal. Tables: 3. Rows: 2.", self.migrate("--go-back"))
+
 
 class Failover(Case):
     def test_the_move_goes_on_at_a_standby_that_has_the_slot(self):
