@@ -98,6 +98,7 @@ SECTIONS = {
     "beside": Section("bulk", "--only beside --rows 300000 --scale 4 --seconds 3 --rounds 2"),
     "catalogs": Section("sql", "--only catalog --tables 2000", tables.catalogs),
     "vectors": Section("vectors", peers=(POSTGRESQL, PGVECTOR)),
+    "following": Section("following", peers=(POSTGRESQL,)),
     "sharing": Section("sessions", "--only cores,neighbours"),
     "serial": Section("sessions", "--only serial"),
     "loops": Section("loops"),
