@@ -19,7 +19,7 @@ add_floor(
   FLOORS runtime runtime/real truetime storage paxos txn sql/engine/types sql/engine/catalog
          sql/engine/rows sql/engine/exec sql/engine/define sql/engine/migration sql/engine/system
          sql/engine/session sql/engine/wire cluster shardmaster server/http sql/services/backup
-         sql/services/flashback sql/assembly
+         sql/services/flashback sql/services/subscriptions sql/assembly
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -62,7 +62,8 @@ Front::Front(FrontBase base, FrontOptions options)
                                                                 base_.gateway, *options_.audit)
                             : nullptr),
       database_(base_.world, base_.truetime, base_.gateway, &services_,
-                sql::AssembleServices({.audit = audit_.get(), .backups = &backups_}),
+                sql::AssembleServices(
+                    {.audit = audit_.get(), .backups = &backups_, .apply_loops = &apply_loops_}),
                 RecordingIn(&own_views_, options_.database)),
       loops_({.world = base_.world,
               .truetime = base_.truetime,
@@ -88,6 +89,7 @@ Task<void> Front::Open() {
   co_await loops_.Open();
   co_await backups_.Open(loops_.databases().back()->loop(), &loops_.databases().back()->core());
   co_await forwarding_.Open(loops_.databases());
+  apply_loops_.Open(loops_.databases());
   clients_.UseSessionLoops(loops_.databases());
   services_.sessions.Start(loops_.databases());
   services_.reports.Start(options_.report);
@@ -122,6 +124,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   co_await services_.monitor.Close();
   co_await backups_.Close();
   co_await forwarding_.Close();
+  co_await apply_loops_.Close();
   co_await loops_.Close();
   co_await database_.Close();
   if (audit_ != nullptr) co_await audit_->Close();

@@ -26,6 +26,7 @@
 #include "sql/engine/wire/server.h"
 #include "sql/services/audit/audit_trail.h"
 #include "sql/services/backup/backup_service.h"
+#include "sql/services/subscriptions/apply/apply_loops.h"
 #include "txn/gateway/gateway.h"
 
 namespace server {
@@ -86,6 +87,7 @@ class Front {
   Faults faults_;
   NodeServices services_;
   const std::unique_ptr<sql::AuditTrail> audit_;  // Null without FrontOptions::audit.
+  sql::subscriptions::ApplyLoops apply_loops_;
   sql::Database database_;
   SessionLoops loops_;
   ForwardService forwarding_{base_.world, &regions_};

@@ -16,6 +16,7 @@ Services AssembleServices(const NodeParts& parts) {
   RegisterSubscriptions(&services);
   RegisterStandby(&services);
   services.Keep(parts.backups);
+  services.Keep(parts.apply_loops);
   return services;
 }
 

@@ -111,6 +111,12 @@ class Subscribing(unittest.TestCase):
         return ask(self.target,
                    f"SELECT {columns} FROM isochron.subscriptions WHERE name = '{self.name}'")[0]
 
+    def metric(self, name):
+        prefix = f'isochron_subscription_{name}{{subscription="{self.name}"}} '
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.ports[2]}/metrics") as page:
+            lines = page.read().decode().splitlines()
+        return next(float(line.removeprefix(prefix)) for line in lines if line.startswith(prefix))
+
     def catch_up(self):
         [(end,)] = ask(self.source, "SELECT pg_current_wal_lsn()")
         until("the subscriber",
@@ -300,9 +306,78 @@ class Subscribing(unittest.TestCase):
         ask(self.target, "DELETE FROM t WHERE id = 99")
         ask(self.source, "UPDATE t SET n = 1 WHERE id = 99; UPDATE t SET n = 2 WHERE id = 99")
         self.catch_up()
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.ports[2]}/metrics") as page:
-            self.assertIn(f'missing_rows_total{{subscription="{self.name}"}} 2\n'.encode(),
-                          page.read())
+        self.assertEqual(self.metric("missing_rows_total"), 2)
+        self.drop()
+
+    def backlog(self, count, statements):
+        """Commits `statements` for each n from 1 to `count`."""
+        self.source.psql(f"""SET synchronous_commit = off; DO $$ BEGIN FOR n IN 1..{count} LOOP
+            {statements}; COMMIT; END LOOP; END $$; SET synchronous_commit = on;
+            UPDATE total SET moves = moves""")
+
+    def bank_pair(self):
+        self.pair(self.postgresql, """
+            CREATE TABLE accounts (id int PRIMARY KEY, balance int, seat int UNIQUE);
+            CREATE TABLE total (id int PRIMARY KEY, moves int); CREATE TABLE moves (n int)""", """
+            INSERT INTO accounts SELECT generate_series(0, 39999), 0;
+            INSERT INTO total VALUES (1, 0); CREATE PUBLICATION p FOR ALL TABLES""")
+        self.subscribe()
+        self.catch_up()
+        ask(self.target, "ANALYZE")
+        self.alter("DISABLE")
+
+    def assert_same(self, *tables):
+        for table in tables:
+            query = f"SELECT md5(string_agg(x::text, '' ORDER BY x)) FROM {table} x"
+            self.assertEqual(ask(self.target, query), ask(self.source, query), table)
+
+    def test_side_by_side_shows_only_states_of_the_publisher(self):
+        self.bank_pair()
+        # Some of the accounts come again in the next batch.
+        self.backlog(10000, """UPDATE accounts SET balance = balance + 1
+            WHERE id = CASE WHEN n % 10 = 0 THEN n % 700 ELSE n * 7 % 40000 END;
+            UPDATE total SET moves = moves + 1; INSERT INTO moves VALUES (n)""")
+        self.alter("ENABLE")
+
+        def is_whole():
+            [state] = ask(self.target, """SELECT (SELECT sum(balance) FROM accounts), count(*),
+                coalesce(max(n), 0), (SELECT moves FROM total) FROM moves""")
+            self.assertEqual(len(set(state)), 1, state)
+            return state[0] == 10000
+
+        until("the backlog", is_whole)
+        self.assert_same("accounts", "total", "moves")
+        self.assertGreater(self.metric("changes_ahead_total"), 0)
+        self.drop()
+
+    def test_unseen_conflicts_between_batches(self):
+        self.bank_pair()
+        # A unique value passes from row to row, so batches with different rows conflict.
+        self.backlog(6000, """UPDATE accounts SET seat = NULL WHERE id = n - 900;
+            UPDATE accounts SET seat = n % 900 WHERE id = n; INSERT INTO moves VALUES (n)""")
+        self.alter("ENABLE")
+        self.catch_up()
+        self.assert_same("accounts", "moves")
+
+        # A conflict stops the backlog at its transaction, and no later batch commits.
+        self.alter("DISABLE")
+        ask(self.target, "ALTER TABLE moves ADD CONSTRAINT other CHECK (n <> -4100)")
+        self.backlog(9000, "INSERT INTO moves VALUES (-n)")
+        self.alter("ENABLE")
+        until("the conflict", lambda: self.shown("conflict_lsn")[0])
+        self.assertEqual(ask(self.target, "SELECT count(*), min(n) FROM moves WHERE n < 0"),
+                         [(4099, -4099)])
+        ask(self.target, "ALTER TABLE moves DROP CONSTRAINT other")
+        self.catch_up()
+
+        # A local column numbers the rows in the publisher's order.
+        self.alter("DISABLE")
+        ask(self.target, "ALTER TABLE moves ADD arrival serial")
+        self.backlog(6000, "INSERT INTO moves VALUES (10000 + n)")
+        self.alter("ENABLE")
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT n FROM moves WHERE n > 10000 ORDER BY arrival"),
+                         [(n,) for n in range(10001, 16001)])
         self.drop()
 
     def test_generated_columns_in_a_key(self):

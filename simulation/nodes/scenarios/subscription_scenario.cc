@@ -3,7 +3,8 @@
 //
 // Each transfer also adds a row to a table without a key, so one that is applied twice or never
 // stays visible. Whenever all tables are ready, the subscriber's balances must be those of its
-// transfers (SUB-ONCE). In the end both databases have the same rows (SUB-COPY).
+// transfers (SUB-ONCE). In the end both databases have the same rows (SUB-COPY). Batches are
+// small, so the backlog after a fault is applied side by side (SUB-ORDER).
 #include <memory>
 #include <string>
 #include <utility>
@@ -34,10 +35,11 @@ namespace {
 // The publisher is the database isochron, and the subscriber the database postgres.
 class SubscriptionWorkload {
  public:
-  static constexpr int kAccounts = 12;
-
   SubscriptionWorkload(simulated::Universe* universe, SessionConnector* connector, int nodes)
-      : universe_(*universe), connector_(*connector), random_(universe->random().Fork()) {
+      : universe_(*universe),
+        connector_(*connector),
+        random_(universe->random().Fork()),
+        accounts_(OneOf<int>(&random_, {12, 400})) {
     std::string hosts = "host=node";
     std::string ports = " port=1";
     for (int node = 2; node <= nodes; ++node) {
@@ -48,6 +50,7 @@ class SubscriptionWorkload {
   }
 
   void Stop() { stopped_ = true; }
+  int accounts() const { return accounts_; }
   size_t checks() const { return checks_; }
 
   // The rows of `bulk` fill several chunks of a copy. The last one fails until Mend(), so that
@@ -63,7 +66,7 @@ class SubscriptionWorkload {
         "INSERT INTO bulk SELECT n, repeat('x', 200) FROM generate_series(1, 40) n;"
         "DROP PUBLICATION IF EXISTS bank; CREATE PUBLICATION bank FOR TABLE accounts, transfers, "
         "bulk",
-        kAccounts);
+        accounts_);
     CO_RETURN_IF_ERROR((co_await Ask("isochron", tables + rows)).status());
     CO_RETURN_IF_ERROR(
         (co_await Ask("postgres", tables + "ALTER TABLE bulk ADD CONSTRAINT low CHECK (id < 40)"))
@@ -83,7 +86,7 @@ class SubscriptionWorkload {
           "UPDATE accounts SET balance = balance - 1 WHERE id = $1;"
           "UPDATE accounts SET balance = balance + 1 WHERE id = $2;"
           "INSERT INTO transfers VALUES ($0, $1, $2)",
-          ++tokens_, random_.Uniform(1, kAccounts), random_.Uniform(1, kAccounts)));
+          ++tokens_, random_.Uniform(1, accounts_), random_.Uniform(1, accounts_)));
       if (!done.ok() && !workload::IsPassing(done.status()) && !workload::IsBroken(done.status()))
         co_return done.status();
     }
@@ -179,7 +182,7 @@ class SubscriptionWorkload {
                 "SELECT count(*) = $0 AND sum(balance) = 0 AND bool_and(balance = (SELECT "
                 "count(*) FILTER (WHERE target = id) - count(*) FILTER (WHERE source = id) "
                 "FROM transfers)) FROM accounts",
-                kAccounts)));
+                accounts_)));
     ++checks_;
     if (right == "t") co_return absl::OkStatus();
     co_return absl::DataLossError(
@@ -189,6 +192,7 @@ class SubscriptionWorkload {
   simulated::Universe& universe_;
   SessionConnector& connector_;
   runtime::Random random_;
+  const int accounts_;  // Only in a large table do updates pass those of an earlier batch.
   std::string place_;
   bool stopped_ = false;
   bool mended_ = false;
@@ -203,14 +207,14 @@ void RunSqlSubscriptionScenario(simulated::Universe* universe) {
   double breaks = 0;
   ServerCluster cluster(universe);
   cluster.node_options().front.database.dial = SimulatedDialer(universe, &breaks);
-  cluster.node_options().gateway.write_bytes_max = 2000;  // It makes the chunks of a copy small.
+  cluster.node_options().gateway.write_bytes_max = 2000;  // It makes chunks and batches small.
   cluster.node_options().gateway.part_bytes = 2000;
   SessionConnector connector(universe);
   runtime::Random& random = universe->random();
   SubscriptionWorkload bank(universe, &connector, cluster.nodes());
   workload::SqlMeddler meddler(
       random.Fork(), &connector,
-      {.table = "accounts", .keys = SubscriptionWorkload::kAccounts, .nodes = cluster.nodes()});
+      {.table = "accounts", .keys = bank.accounts(), .nodes = cluster.nodes()});
   cluster.Open();
   cluster.Begin(bank.Open());
   cluster.DemandEnd("the subscription cannot be made although nothing has happened");

@@ -3,7 +3,7 @@
 // Fencing:     a node that seems dead may still be running the body. A transaction that has called
 //              Fence() commits only while this run is the latest, and the job is in the state in
 //              which the run found it (JOB-FENCE).
-// Concurrency: one loop; any number of calls at a time.
+// Concurrency: one loop; any number of calls at a time. Fence() may also run on another loop.
 #ifndef SQL_ENGINE_JOBS_JOB_RUN_H_
 #define SQL_ENGINE_JOBS_JOB_RUN_H_
 

@@ -1,10 +1,15 @@
-// Follow(): reads a publisher's stream, and applies whole transactions in their order. Those that
-// have arrived together share a commit.
+// Follow(): reads a publisher's stream, and commits whole transactions in their order. Those that
+// have arrived together form a batch, and share a commit.
+//
+// The full batches of a backlog are applied side by side, each on a session loop. A batch first
+// makes the changes that no earlier open batch conflicts with. When those have committed, it has the
+// *turn*: it makes the other changes, and commits. If that fails, it runs again alone.
 //
 // Guarantees:  the position commits with the rows, and only a committed position is confirmed to
-//              the publisher (SUB-ONCE).
-// Bounds:      a transaction is received before it is applied, so a slow publisher holds no locks.
-//              Beyond work_mem it waits in a temporary file.
+//              the publisher (SUB-ONCE). Batches commit in their order (SUB-ORDER).
+// Bounds:      four batches are open at most. A transaction is received before it is applied, so a
+//              slow publisher holds no locks.
+// Place:       the loop of the job.
 #ifndef SQL_SERVICES_SUBSCRIPTIONS_APPLY_FOLLOWER_H_
 #define SQL_SERVICES_SUBSCRIPTIONS_APPLY_FOLLOWER_H_
 

@@ -41,6 +41,8 @@ class RowChanges {
 
   TableId table() const { return table_; }
   const SourceTable& source() const { return *source_; }
+  // Whether the local table has columns that the source lacks, and that are not generated.
+  bool has_own_columns() const { return !others_.empty(); }
   // Takes a TupleData of pgoutput, and converts its values to the local types. `key` gets a text
   // that names the row, or "" if UpdateAll() and DeleteAll() cannot find it.
   absl::StatusOr<Tuple> TakeTuple(MessageFields* fields, const FormatOptions& format,

@@ -12,6 +12,7 @@ struct SubscriptionMetrics {
   runtime::Gauge* lag;
   runtime::Counter* errors;
   runtime::Counter* missing_rows;
+  runtime::Counter* changes_ahead;
 };
 
 inline SubscriptionMetrics MetricsOfSubscription(runtime::Metrics* metrics,
@@ -23,7 +24,10 @@ inline SubscriptionMetrics MetricsOfSubscription(runtime::Metrics* metrics,
           &metrics->GetCounter("isochron_subscription_errors_total",
                                "Errors that have held up a subscription", labels),
           &metrics->GetCounter("isochron_subscription_missing_rows_total",
-                               "Updates and deletes of a subscription that found no row", labels)};
+                               "Updates and deletes of a subscription that found no row", labels),
+          &metrics->GetCounter("isochron_subscription_changes_ahead_total",
+                               "Changes of a subscription that did not wait for an earlier batch",
+                               labels)};
 }
 
 }  // namespace sql::subscriptions

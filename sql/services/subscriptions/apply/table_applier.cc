@@ -6,8 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/types/span.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/world/experiments.h"
 #include "sql/engine/catalog/layout/inheritance.h"
@@ -32,6 +34,20 @@ absl::Status InTable(const RowChanges& target, absl::Status error) {
   if (error.ok()) return error;
   const TableName& name = target.source().name;
   return WithContext(std::move(error), absl::StrCat("table ", name.first, ".", name.second));
+}
+
+// `tuple` begins with a TupleData of pgoutput. The columns of the key ascend.
+uint64_t HashOfKey(uint64_t table, absl::Span<const size_t> key, MessageFields tuple) {
+  uint64_t hash = table;
+  tuple.Bytes(2);  // The number of columns.
+  for (size_t column = 0; !key.empty() && tuple.ok(); ++column) {
+    const char form = tuple.Letter();
+    const absl::string_view value = form == 'n' || form == 'u' ? "" : tuple.Bytes(tuple.Number(4));
+    if (column != key.front()) continue;
+    hash = absl::HashOf(hash, value);
+    key.remove_prefix(1);
+  }
+  return hash;
 }
 
 bool IsGeneratedForUsers(const Column& column) { return column.generated() && !column.hidden; }
@@ -74,7 +90,8 @@ TableApplier::OpenTable::OpenTable(std::shared_ptr<const SourceTable> source,
 Task<absl::Status> TableApplier::LoadTables() {
   const std::unique_ptr<txn::ReadOnly> snapshot =
       following_.database->core().gateway().BeginReadOnly({});
-  CO_ASSIGN_OR_RETURN(tables_, co_await ReadTables(following_.subscription.id, snapshot.get()));
+  CO_ASSIGN_OR_RETURN(known_->tables,
+                      co_await ReadTables(following_.subscription.id, snapshot.get()));
   co_return absl::OkStatus();
 }
 
@@ -82,7 +99,7 @@ Task<absl::Status> TableApplier::LoadTables() {
 Task<absl::Status> TableApplier::LoadOfferedTables() {
   CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher,
                       co_await Publisher::Connect(following_.address));
-  CO_ASSIGN_OR_RETURN(offered_,
+  CO_ASSIGN_OR_RETURN(known_->offered,
                       co_await AskForTables(publisher.get(), following_.subscription.publications));
   co_return absl::OkStatus();
 }
@@ -95,19 +112,20 @@ Task<absl::Status> TableApplier::Prepare() {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
                       co_await following_.database->NewestCatalog());
   std::vector<TableId> waiting;
-  for (const auto& entry : tables_) {
+  for (const auto& entry : known_->tables) {
     if (lacks_copy(entry) && catalog->Find(entry.first) != nullptr) waiting.push_back(entry.first);
   }
   if (!waiting.empty()) {
     CO_RETURN_IF_ERROR(co_await CopyTables(&following_, std::move(waiting)));
     CO_RETURN_IF_ERROR(co_await LoadTables());
   }
-  std::erase_if(tables_, lacks_copy);  // A table that still lacks its copy was dropped.
+  std::erase_if(known_->tables, lacks_copy);  // A table that still lacks its copy was dropped.
   const auto generates = [&catalog](const auto& entry) {
     const Table* const table = catalog->FindTable(entry.first);
     return table != nullptr && std::ranges::any_of(table->columns, IsGeneratedForUsers);
   };
-  if (std::ranges::any_of(tables_, generates)) CO_RETURN_IF_ERROR(co_await LoadOfferedTables());
+  if (std::ranges::any_of(known_->tables, generates))
+    CO_RETURN_IF_ERROR(co_await LoadOfferedTables());
   co_return absl::OkStatus();
 }
 
@@ -128,10 +146,50 @@ void TableApplier::BeginAttempt() {
 
 void TableApplier::Committed() {
   keeps_order_ = false;
-  for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
+  for (const auto& [oid, source] : new_sources_) known_->sources[oid] = source;
   if (missing_rows_ == 0) return;
   MetricsOfSubscription(&following_.world().metrics(), following_.subscription.name)
       .missing_rows->Add(static_cast<double>(missing_rows_));
+}
+
+std::optional<Touch> TableApplier::TouchOf(const std::string& message) const {
+  MessageFields fields(message);
+  const char action = fields.Letter();
+  if (action == 'O') return Touch{.kind = Touch::Kind::kInsert};  // An origin changes no row.
+  if (action != 'I' && action != 'U' && action != 'D') return std::nullopt;
+  const auto described = known_->sources.find(fields.Number(4));
+  if (described == known_->sources.end()) return std::nullopt;
+  const SourceTable& source = *described->second;
+  Touch touch{.table = described->first};
+  const bool has_old_row = fields.Letter() != 'N';
+  if (action != 'I' && (source.has_full_identity || (action == 'U' && has_old_row))) return touch;
+  touch.kind = action == 'I'   ? Touch::Kind::kInsert
+               : action == 'U' ? Touch::Kind::kUpdate
+                               : Touch::Kind::kDelete;
+  if (!source.identity.empty()) touch.row = HashOfKey(touch.table, source.identity, fields);
+  return touch;
+}
+
+double TableApplier::RowsOf(const Catalog& catalog, uint64_t table) const {
+  const auto described = known_->sources.find(table);
+  if (described == known_->sources.end()) return 0;
+  const Catalog scoped(catalog,
+                       {.database = following_.subscription.database, .user = following_.owner});
+  const absl::StatusOr<const Table*> target = FindTarget(scoped, described->second->name, {});
+  if (!target.ok()) return 0;
+  double rows = 0;
+  for (const Table* const each : scoped.TreeOf(**target)) {
+    if (!each->partitioning)
+      rows += following_.database->core().sizes().RowsOf(each->id).value_or(0);
+  }
+  return rows;
+}
+
+std::unique_ptr<Applier> TableApplier::Fork() const {
+  auto fork = std::make_unique<TableApplier>(&following_);
+  fork->known_ = known_;
+  fork->is_fork_ = true;
+  return fork;
 }
 
 absl::Status TableApplier::Describe(MessageFields fields) {
@@ -154,22 +212,22 @@ absl::Status TableApplier::Describe(MessageFields fields) {
 absl::StatusOr<TableApplier::OpenTable*> TableApplier::Open(Frame* frame, SourceTransaction source,
                                                             uint64_t oid) {
   if (source.skipped) return nullptr;
-  const Sources& sources = new_sources_.contains(oid) ? new_sources_ : sources_;
+  const Sources& sources = new_sources_.contains(oid) ? new_sources_ : known_->sources;
   const auto described = sources.find(oid);
   if (described == sources.end()) return UnexpectedMessage();
   const SourceTable& published = *described->second;
   ASSIGN_OR_RETURN(const Table* const table, FindTarget(frame->catalog(), published.name, {}));
-  const auto subscribed = tables_.find(table->id);
-  if (subscribed == tables_.end()) return nullptr;
+  const auto subscribed = known_->tables.find(table->id);
+  if (subscribed == known_->tables.end()) return nullptr;
   // SUB-COPY: the table's copy has this transaction already.
   if (source.commit < subscribed->second.copied_at) {
     following_.world().experiments().Probe("sql.subscription_change_in_copy");
     return nullptr;
   }
   if (!open_.contains(oid)) {
-    const auto offered = offered_.find(published.name);
+    const auto offered = known_->offered.find(published.name);
     const std::vector<std::string> written =
-        offered == offered_.end()
+        offered == known_->offered.end()
             ? published.columns
             : ColumnsToWrite(*table, published.columns, offered->second.generated);
     RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, written).status());
@@ -180,7 +238,12 @@ absl::StatusOr<TableApplier::OpenTable*> TableApplier::Open(Frame* frame, Source
                                                                   {.names = {}, .deferred = true}));
     }
   }
-  return &open_.try_emplace(oid, described->second, frame->catalog(), *table).first->second;
+  OpenTable& opened =
+      open_.try_emplace(oid, described->second, frame->catalog(), *table).first->second;
+  // A trigger, or the default of a local column, could see the order of the changes.
+  if (is_fork_ && (opened.has_triggers || opened.rows.has_own_columns()))
+    return SqlError(sqlstate::kNotInPrerequisiteState, "the table needs its changes in order");
+  return &opened;
 }
 
 Task<absl::Status> TableApplier::FlushTable(Frame* frame, OpenTable* table) {

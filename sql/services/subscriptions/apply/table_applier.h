@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,13 +35,22 @@ class TableApplier final : public Applier {
   runtime::Task<absl::Status> Apply(Frame* frame, SourceTransaction source,
                                     const std::string* message) override;
   runtime::Task<absl::Status> EndSource(Frame* frame) override;
-  runtime::Task<absl::Status> EndAttempt(Frame* frame) override { return Flush(frame); }
+  runtime::Task<absl::Status> WriteHeld(Frame* frame) override { return Flush(frame); }
   bool KeepOrder() override { return !std::exchange(keeps_order_, true); }
   void Committed() override;
+  std::optional<Touch> TouchOf(const std::string& message) const override;
+  double RowsOf(const Catalog& catalog, uint64_t table) const override;
+  std::unique_ptr<Applier> Fork() const override;
 
  private:
   // The keys of this map are the publisher's OIDs.
   using Sources = std::map<uint64_t, std::shared_ptr<const SourceTable>>;
+  // Forks share it. It changes only while there are none.
+  struct Known {
+    SubscribedTables tables;
+    OfferedTables offered;  // It is loaded only if a subscribed table has generated columns.
+    Sources sources;        // The stream had described these tables by the last commit.
+  };
   struct OpenTable {
     OpenTable(std::shared_ptr<const SourceTable> source, const Catalog& catalog,
               const Table& table);
@@ -69,9 +79,8 @@ class TableApplier final : public Applier {
                                        MessageFields fields);
 
   const Following& following_;
-  SubscribedTables tables_;
-  OfferedTables offered_;  // It is loaded only if a subscribed table has generated columns.
-  Sources sources_;        // The stream had described these tables by the last commit.
+  std::shared_ptr<Known> known_ = std::make_shared<Known>();
+  bool is_fork_ = false;
   bool keeps_order_ = false;
 
   // The remaining members belong to the current attempt.
