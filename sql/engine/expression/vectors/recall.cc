@@ -15,7 +15,7 @@ namespace sql {
 namespace {
 
 // The recall of 200 probes errs by about 0.006. The margin keeps the true one above 0.95.
-constexpr double kRecallOfProbes = 0.965;
+constexpr double kRecallOfProbes = 0.97;
 constexpr size_t kProbesMin = 200;
 constexpr size_t kProbesMax = 600;
 constexpr size_t kFewNearest = 10;
