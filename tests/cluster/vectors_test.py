@@ -131,6 +131,16 @@ class Recall(unittest.TestCase):
         self.sql("DELETE FROM t WHERE shop >= 25; ANALYZE t")
         self.assertGreaterEqual(self.recall(), 0.945)
 
+    def test_a_filter_widens_the_search_of_each_partition(self):
+        self.ROWS *= 4
+        self.sql("ALTER TABLE t RENAME TO plain; CREATE TABLE t (LIKE plain) PARTITION BY HASH (id)")
+        for part in range(3):
+            self.sql(f"CREATE TABLE t{part} PARTITION OF t "
+                     f"FOR VALUES WITH (MODULUS 3, REMAINDER {part})")
+        self.load()
+        self.sql("CREATE INDEX ON t USING hnsw (v vector_l2_ops)")
+        self.assertGreaterEqual(self.recall("shop < 6"), 0.95)
+
     def test_an_index_that_began_empty_measures_as_it_grows(self):
         self.sql("CREATE INDEX near ON t USING hnsw (v vector_l2_ops)")
         self.load()

@@ -96,6 +96,7 @@ class NearestScanCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(
           IndexReader::Found found,
           co_await (reader_.has_more() ? reader_.More() : reader_.Get(std::move(keys))));
+      passed_ += found.rows.size();
       if (!found.rows.empty()) co_return std::move(found.rows);
     }
     ReportImbalance();
@@ -104,7 +105,7 @@ class NearestScanCursor final : public Cursor {
   }
   bool ended() const override { return ended_; }
   bool TakeHints(const CursorHints& hints) override {
-    may_pause_ |= hints.may_pause;
+    if (hints.may_pause) may_pause_ = shares_cutoff_ = true;
     return false;
   }
 
@@ -173,8 +174,9 @@ class NearestScanCursor final : public Cursor {
   // away as a larger number of the nearest did when the index was measured.
   size_t RequiredLeaves() const {
     const RecallMeasure& measure = walk_.measure;
-    auto nearest =
-        static_cast<double>(std::max(wanted_rows_, std::min(fetched_ / 2, fetched_for_limit_)));
+    // The second term covers the rows that a step above rejects, such as a join.
+    auto nearest = static_cast<double>(std::max(wanted_rows_ * (fetched_ + 1) / (passed_ + 1),
+                                                std::min(fetched_ / 2, fetched_for_limit_)));
     if (measure.leaves > 0 && !walk_.leaves.empty()) {
       const uint64_t expected =
           std::min<uint64_t>(walk_.leaves.size(), measure.for_ten) * measure.rows / measure.leaves;
@@ -313,7 +315,7 @@ class NearestScanCursor final : public Cursor {
     std::vector<txn::Key> keys =
         walk_.candidates.TakeNearest(std::min(std::max(wanted_rows_, fetched_), kFetchRowsMax));
     fetched_ += keys.size();
-    if (cutoff() == kNoCutoff) fetched_for_limit_ = fetched_;
+    if (shares_cutoff_ || cutoff() == kNoCutoff) fetched_for_limit_ = fetched_;
     std::erase_if(keys, [this](const txn::Key& key) { return IsRepeated(key); });
     return keys;
   }
@@ -348,6 +350,7 @@ class NearestScanCursor final : public Cursor {
   const VectorIndex index_;
   bool takes_hints_;
   bool may_pause_ = false;
+  bool shares_cutoff_ = false;  // The rows of other partitions set it too.
   bool ended_ = false;
   // Begin() sets one of these two.
   std::optional<VectorTarget> target_;
@@ -358,6 +361,7 @@ class NearestScanCursor final : public Cursor {
   Walk walk_;
   absl::flat_hash_set<txn::Key> taken_;
   size_t fetched_ = 0;
+  size_t passed_ = 0;             // Those that have met the scan's own conditions.
   size_t fetched_for_limit_ = 0;  // The later ones are fetched because their bounds are loose.
 };
 
