@@ -346,8 +346,7 @@ absl::Status DatabaseMove::CopyUnpublishedTables() {
 absl::Status DatabaseMove::CheckFollower() {
   RETURN_IF_ERROR(HasWayBack() ? ChooseTables(&*target_, &source_)
                                : ChooseTables(&source_, &*target_));
-  if (stage_ == kStageWayBack)
-    RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_.size()));
+  if (stage_ == kStageWayBack) RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_));
   if (stage_ != kStageWaiting)
     RETURN_IF_ERROR(Follower(stage_ == kStageWayBack ? &source_ : &*target_).AwaitPresent());
   TellOfMove(stage_ == kStageWaiting ? "PostgreSQL waits, and --go-back copies the changed tables."
@@ -411,7 +410,7 @@ absl::Status DatabaseMove::GoBack() {
     RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
     return End();
   }
-  RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_.size()));
+  RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_));
   RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_, &*target_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
   return End();

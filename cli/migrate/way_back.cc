@@ -48,21 +48,21 @@ std::string WayBackStatement(const Side& postgresql, const Side& isochron,
   return SubscriptionTo(isochron.ConnectionString(), postgresql, name, "");
 }
 
-absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name, size_t tables) {
-  ASSIGN_OR_RETURN(
-      const std::string lacks_some,
-      postgresql->Value(absl::StrCat(
-          "SELECT count(*) < ", tables,
-          " FROM pg_subscription_rel r JOIN "
-          "pg_subscription s ON s.oid = r.srsubid WHERE srsubstate = 'r' AND subname = ",
-          QuotedText(name))));
-  if (lacks_some != "t") return absl::OkStatus();
+absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name,
+                                 const std::vector<MovedTable>& tables) {
+  ASSIGN_OR_RETURN(const TextRows rows, postgresql->Rows(R"(
+      SELECT format('%I.%I', nspname, relname) FROM pg_subscription_rel
+      JOIN pg_subscription s ON s.oid = srsubid JOIN pg_class c ON c.oid = srrelid
+      JOIN pg_namespace n ON n.oid = relnamespace
+      WHERE srsubstate = 'r' AND subname = )" + QuotedText(name)));
+  std::set<std::string> others;
+  for (const MovedTable& table : tables) others.insert(table.name);
+  for (const std::vector<std::string>& row : rows) others.erase(row[0]);
+  if (others.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "PostgreSQL does not follow all tables; there, run SET default_transaction_read_only = off "
-      "and then ALTER SUBSCRIPTION ",
-      name,
-      " REFRESH PUBLICATION, and wait for the copy; or go "
-      "back with --go-back --copy"));
+      "PostgreSQL does not follow ", absl::StrJoin(others, ", "),
+      "; there, run SET default_transaction_read_only = off and then ALTER SUBSCRIPTION ", name,
+      " REFRESH PUBLICATION, and wait for the copy; or go back with --go-back --copy"));
 }
 
 absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const Side& isochron,

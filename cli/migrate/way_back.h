@@ -17,8 +17,9 @@ namespace cli {
 // Returns the statement with which `postgresql` follows the publication `name` of `isochron`.
 std::string WayBackStatement(const Side& postgresql, const Side& isochron, const std::string& name);
 
-// Fails, with the remedy, if that subscription follows fewer than this number of tables.
-absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name, size_t tables);
+// Fails, with the remedy, if that subscription does not follow one of the tables.
+absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name,
+                                 const std::vector<MovedTable>& tables);
 
 // Tries WayBackStatement(), and takes it back. Returns why PostgreSQL can only wait, or "" if it can
 // follow. With `connects`, the publication must exist, and any other fault is an error.
