@@ -347,6 +347,7 @@ class Subscribing(unittest.TestCase):
 
         until("the backlog", is_whole)
         self.assert_same("accounts", "total", "moves")
+        self.assertEqual(ask(self.target, "TABLE moves"), [(n,) for n in range(1, 10001)])
         self.assertGreater(self.metric("changes_ahead_total"), 0)
         self.drop()
 

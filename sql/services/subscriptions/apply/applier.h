@@ -59,7 +59,7 @@ class Applier {
   virtual std::optional<Touch> TouchOf(const std::string& /*message*/) const {
     return std::nullopt;
   }
-  // Estimates the rows of a Touch::table.
+  // Estimates the rows of a Touch::table. Returns 0 if its changes must keep their order.
   virtual double RowsOf(const Catalog& /*catalog*/, uint64_t /*table*/) const { return 0; }
   // Returns an applier for one such batch. Its attempt gets the messages in two rounds, each of
   // which ends with WriteHeld(). It fails if a table could tell that from the original order.

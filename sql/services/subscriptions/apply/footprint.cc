@@ -20,7 +20,7 @@ bool Footprint::WaitsAsAWhole(uint64_t table, absl::Span<const Footprint* const>
     const auto use = batch->tables_.find(table);
     return use != batch->tables_.end() &&
            (use->second.is_whole ||
-            kRowsPerSearchMin * static_cast<double>(use->second.searches) > rows);
+            kRowsPerSearchMin * static_cast<double>(use->second.searches) >= rows);
   };
   return may_lock_all(this) || std::ranges::any_of(earlier, may_lock_all);
 }

@@ -37,7 +37,7 @@ class Footprint {
   void Add(const Touch& touch);
 
   // Returns for each message whether it must wait until the `earlier` batches have committed.
-  // `rows_of` estimates the rows of a table.
+  // `rows_of` estimates the rows of a table. If it returns 0, all changes of that table wait.
   std::vector<bool> Waiting(absl::Span<const Footprint* const> earlier,
                             absl::FunctionRef<double(uint64_t)> rows_of) const;
 

@@ -176,9 +176,11 @@ double TableApplier::RowsOf(const Catalog& catalog, uint64_t table) const {
   const Catalog scoped(catalog,
                        {.database = following_.subscription.database, .user = following_.owner});
   const absl::StatusOr<const Table*> target = FindTarget(scoped, described->second->name, {});
-  if (!target.ok()) return 0;
+  if (!target.ok() || HasDeferrableIndex(scoped, **target)) return 0;
   double rows = 0;
   for (const Table* const each : scoped.TreeOf(**target)) {
+    // A table without a key stores its rows in the order of their arrival.
+    if (each->columns[each->primary().columns.back().column].hidden) return 0;
     if (!each->partitioning)
       rows += following_.database->core().sizes().RowsOf(each->id).value_or(0);
   }
