@@ -21,8 +21,8 @@ std::string WayBackStatement(const Side& postgresql, const Side& isochron, const
 absl::Status CheckWayBackFollows(Side* postgresql, const std::string& name,
                                  const std::vector<MovedTable>& tables);
 
-// Tries WayBackStatement(), and takes it back. Returns why PostgreSQL can only wait, or "" if it can
-// follow. With `connects`, the publication must exist, and any other fault is an error.
+// Tries WayBackStatement(), and takes it back. Returns why PostgreSQL can only wait, or "" if it
+// can follow. With `connects`, the publication must exist, and any other fault is an error.
 absl::StatusOr<std::string> WhyPostgresqlMustWait(const Side& postgresql, const Side& isochron,
                                                   const std::string& name, bool connects);
 

@@ -813,7 +813,7 @@ class Stuck(Case):
 
         self.source.psql(writable + ";\nCREATE TABLE late (n int PRIMARY KEY)")
         self.target.psql("CREATE TABLE late (n int PRIMARY KEY); INSERT INTO late VALUES (1)")
-        remedy = re.search("follow public.late; there, run (SET .*) and then (ALTER .* PUBLICATION)",
+        remedy = re.search("follow public.late; .* (SET .*) and then (ALTER .* PUBLICATION)",
                            self.migrate("--check", 1))
         self.source.psql(";\n".join(remedy.groups()))
         until("the copy", lambda: self.source.lines(

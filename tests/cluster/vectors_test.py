@@ -133,7 +133,7 @@ class Recall(unittest.TestCase):
 
     def test_a_filter_widens_the_search_of_each_partition(self):
         self.ROWS *= 4
-        self.sql("ALTER TABLE t RENAME TO plain; CREATE TABLE t (LIKE plain) PARTITION BY HASH (id)")
+        self.sql("ALTER TABLE t RENAME TO one; CREATE TABLE t (LIKE one) PARTITION BY HASH (id)")
         for part in range(3):
             self.sql(f"CREATE TABLE t{part} PARTITION OF t "
                      f"FOR VALUES WITH (MODULUS 3, REMAINDER {part})")

@@ -138,7 +138,7 @@ class EntryBounds::BoundingPass final : public txn::RowProgram::Pass {
   uint64_t entries_ = 0;
   std::string bounds_;
 
-  const LeafTarget* target_ = nullptr;  // That of the last entry.
+  const LeafTarget* target_ = nullptr;  // The last entry has used this one.
   std::vector<std::string> key_buffers_;
   std::vector<absl::string_view> keys_;
   std::vector<absl::string_view> values_;

@@ -313,7 +313,7 @@ class Follower {
   Lsn conflict_ = 0;
 
   std::deque<OpenBatch> open_;  // The first one has the turn. One that fails stays.
-  absl::Status failure_;        // That of the first open batch which has failed for good.
+  absl::Status failure_;        // It is set once the first open batch has failed for good.
   runtime::Event changed_;
   runtime::Backoff alone_for_{kAloneMin, kAloneMax};
   runtime::MonotonicTime alone_until_ = runtime::Now();

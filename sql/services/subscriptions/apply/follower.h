@@ -2,8 +2,8 @@
 // have arrived together form a batch, and share a commit.
 //
 // The full batches of a backlog are applied side by side, each on a session loop. A batch first
-// makes the changes that no earlier open batch conflicts with. When those have committed, it has the
-// *turn*: it makes the other changes, and commits. If that fails, it runs again alone.
+// makes the changes that no earlier open batch conflicts with. When those have committed, it has
+// the *turn*: it makes the other changes, and commits. If that fails, it runs again alone.
 //
 // Guarantees:  the position commits with the rows, and only a committed position is confirmed to
 //              the publisher (SUB-ONCE). Batches commit in their order (SUB-ORDER).
