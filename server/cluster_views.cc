@@ -99,6 +99,11 @@ constexpr ClusterView kClusterViews[] = {
       "shard int8, start_key text, end_key text, tables text, bytes int8",
       FillFromCluster, 0, {}, runtime::Level::k3},
      &ShardViews::Ranges},
+    {{15394, "isochron", "shard_origins",
+      "shard int8, cause text, parent int8, ordered timestamptz, split_key text, "
+      "share_cut float8, reason text",
+      FillFromCluster, 0, {}, runtime::Level::k4},
+     &ShardViews::ShardOrigins},
     {{15011, "isochron", "placements",
       "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "
       "unmet text, placement text",

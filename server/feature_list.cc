@@ -111,7 +111,7 @@ constexpr std::array kFeaturesOfLevel4 = {
     feature::kOidRebuilds,    feature::kCorrectedResults,     feature::kTrackingPrivilege,
     feature::kCheckFindings,  feature::kClusterTime,          feature::kMeasuredRecall,
     feature::kEntryBounds,    feature::kStripedNotifications, feature::kSpreadAuditRows,
-    feature::kSplitsIntoSets,
+    feature::kSplitsIntoSets, feature::kShardOrigins,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

@@ -78,6 +78,22 @@ Row ToRow(const sql::Catalog& catalog, const wire::Operation& operation) {
           Datum(operation.reason())};
 }
 
+std::vector<Row> RowsOfOrigins(const sql::Catalog* catalog,
+                               const std::vector<shardmaster::MasterRows::Made>& all) {
+  std::vector<Row> rows;
+  for (const auto& [group, start, origin] : all) {
+    const bool founded = origin.cause() == shardmaster::MasterRows::kFounding;
+    rows.push_back(
+        {ToNumber(group.value()), TextOrNull(origin.cause()),
+         origin.parent() == 0 ? Datum() : ToNumber(origin.parent()),
+         origin.ordered() == 0 ? Datum() : ToTimestamptz(runtime::Timestamp(origin.ordered())),
+         founded ? Datum() : Datum(sql::NameKey(*catalog, start)),
+         origin.has_share_cut() ? Datum(origin.share_cut()) : Datum(),
+         TextOrNull(origin.reason())});
+  }
+  return rows;
+}
+
 std::vector<Row> RowsOfShards(const sql::Catalog* catalog, const Picture& picture,
                               const cluster::ShardTable& known) {
   std::map<storage::GroupId, const Picture::Shard*> led;
@@ -268,6 +284,17 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Ranges(const sql::Catalog* ca
   Picture picture = co_await master_.TakePicture();
   co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfRanges, catalog,
                                       std::move(picture));
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::ShardOrigins(const sql::Catalog* catalog) {
+  std::vector<storage::GroupId> groups;
+  for (const auto& [group, shard] : directory_.known().shards()) {
+    if (!shard.descriptor.keys.empty()) groups.push_back(group);
+  }
+  CO_ASSIGN_OR_RETURN(auto all, co_await master_.rows().ReadOrigins(std::move(groups)));
+  const size_t count = all.size();
+  co_return co_await OffLoop(&world_, count,
+                             std::bind_front(&RowsOfOrigins, catalog, std::move(all)));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Catalog* catalog) {

@@ -1,6 +1,5 @@
-// ShardViews: the views nodes, cluster_level, shards, placements, named_placements and operations
-// of schema isochron. They show the members, where shards are placed and what the shard master is
-// doing. Their records are in cluster_views.cc.
+// ShardViews: the views of schema isochron that show the members, where shards are placed, and what
+// the shard master does and why. Their records are in cluster_views.cc.
 //
 // Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SERVER_SHARD_VIEWS_H_
@@ -30,6 +29,7 @@ class ShardViews {
   runtime::Task<absl::StatusOr<Rows>> ClusterLevel(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Shards(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Ranges(const sql::Catalog* catalog);
+  runtime::Task<absl::StatusOr<Rows>> ShardOrigins(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Placements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> NamedPlacements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Operations(const sql::Catalog* catalog);

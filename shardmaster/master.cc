@@ -6,6 +6,7 @@
 
 #include "cluster/calls.h"
 #include "cluster/directory/records.h"
+#include "cluster/features.h"
 #include "cluster/founding/shard_numbers.h"
 #include "paxos/features.h"
 #include "paxos/group.h"
@@ -296,7 +297,10 @@ Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes before, co_await rows_.ReadWishes());
   const std::vector<NodeId> nodes = PlaceNew(*picture, 1).front();
   if (!before.bridge().empty() || nodes.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const GroupId group, co_await TakeNumber(gap.start));
+  wire::ShardOrigin origin;
+  origin.set_cause(MasterRows::kFounding);
+  origin.set_reason("it closes the gap before the shard of a dropped table");
+  CO_ASSIGN_OR_RETURN(const GroupId group, co_await TakeNumber(gap.start, std::move(origin)));
   wire::Shard bridge;
   cluster::Encode(cluster::ShardRecord{.group = group,
                                        .descriptor = {.keys = gap, .generation = 1},
@@ -311,12 +315,16 @@ Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
 
 // --- Orders ---
 
-Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(storage::Key start) {
+Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(storage::Key start,
+                                                      wire::ShardOrigin origin) {
   std::vector<cluster::ShardRecord> shards(1);
   shards[0].descriptor.keys = {std::move(start), ""};
   const GroupId used = directory_.known().shards().rbegin()->first;
-  const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
-    return cluster::TakeShardNumbers(transaction, used, &shards);
+  origin.set_ordered(world_.clocks().Realtime().nanoseconds());
+  std::optional<wire::ShardOrigin> stored;
+  if (world_.level().Allows(runtime::feature::kShardOrigins)) stored = std::move(origin);
+  const txn::Gateway::Body body = [used, &shards, &stored](txn::Transaction* transaction) {
+    return cluster::TakeShardNumbers(transaction, used, &shards, stored);
   };
   CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
   co_return shards[0].group;
@@ -325,7 +333,7 @@ Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(storage::Key start) {
 Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
   wire::Operation operation = ToOperation(order, world_.clocks().Realtime());
   if (order.kind == Order::Kind::kSplit) {
-    CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order.at));
+    CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order.at, ToOrigin(order)));
   }
   CO_RETURN_IF_ERROR((co_await runtime::Call(&world_.network(), cluster::kChange, leader,
                                              ToRequest(order), options_.change_timeout))

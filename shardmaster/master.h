@@ -133,7 +133,9 @@ class ShardMaster {
   // No shard has the keys between the founding shards and the first table with shards of its own.
   // Once that table is dropped, this founds one, so that the table's shard can be merged leftwards.
   runtime::Task<absl::Status> BridgeGap(const Picture* picture);
-  runtime::Task<absl::StatusOr<storage::GroupId>> TakeNumber(storage::Key start);
+  // Stores `origin` together with the number, so no failure leaves a shard without it (SH-MASTER).
+  runtime::Task<absl::StatusOr<storage::GroupId>> TakeNumber(storage::Key start,
+                                                             MasterRows::Origin origin);
 
   runtime::Task<void> Beat();
   runtime::Task<void> AskHealth(runtime::NodeId node);

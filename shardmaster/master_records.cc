@@ -126,6 +126,15 @@ wire::ChangeRequest ToRequest(const Order& order) {
   return request;
 }
 
+wire::ShardOrigin ToOrigin(const Order& split) {
+  wire::ShardOrigin origin;
+  origin.set_cause(CauseName(split.cause));
+  origin.set_reason(split.reason);
+  origin.set_parent(split.group.value());
+  if (split.share_cut) origin.set_share_cut(*split.share_cut);
+  return origin;
+}
+
 wire::Operation ToOperation(const Order& order, runtime::Timestamp began) {
   wire::Operation operation;
   operation.set_kind(KindName(order.kind));

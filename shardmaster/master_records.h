@@ -3,6 +3,7 @@
 #define SHARDMASTER_MASTER_RECORDS_H_
 
 #include "cluster/master.pb.h"
+#include "cluster/records.pb.h"
 #include "cluster/service.pb.h"
 #include "runtime/base/time.h"
 #include "shardmaster/kernel/node_load.h"
@@ -22,6 +23,8 @@ NodeLoad Decode(const wire::NodeLoad& in);
 wire::ChangeRequest ToRequest(const Order& order);
 // Builds the record that views show for an order started at `began`.
 wire::Operation ToOperation(const Order& order, runtime::Timestamp began);
+// Builds the record of why a split is made, without its time.
+wire::ShardOrigin ToOrigin(const Order& split);
 
 }  // namespace shardmaster
 

@@ -1,6 +1,9 @@
 #include "shardmaster/master_rows.h"
 
+#include <algorithm>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
@@ -17,6 +20,7 @@ using Wishes = MasterRows::Wishes;
 namespace {
 
 constexpr uint64_t kOperationsMax = 1000;
+constexpr size_t kOriginsInARead = 1000;
 
 txn::Key WishesKey() { return storage::SystemPrefix(storage::SystemRows::kShardWishes); }
 txn::Key OperationKey(uint64_t number) {
@@ -35,6 +39,20 @@ absl::StatusOr<Message> Parse(const std::string& value) {
 
 absl::StatusOr<Wishes> ParseWishes(const txn::Values& values) {
   return values.at(0) ? Parse<Wishes>(*values[0]) : Wishes();
+}
+
+// `value` is the row that has reserved the shard's number.
+absl::StatusOr<MasterRows::Made> ParseOrigin(storage::GroupId group,
+                                             const std::optional<std::string>& value) {
+  ASSIGN_OR_RETURN(const auto row, Parse<isochron::server::Shard>(value.value_or("")));
+  MasterRows::Made made{.group = group, .start = row.start(), .origin = row.origin()};
+  // The row of a split names no members.
+  if (!value || !row.configuration().members().empty()) {
+    made.origin.set_cause(MasterRows::kFounding);
+    made.origin.set_reason(value ? "a new table began with shards of its own"
+                                 : "the cluster began with it");
+  }
+  return made;
 }
 
 Task<absl::Status> Change(txn::Transaction* transaction,
@@ -93,6 +111,23 @@ Task<absl::StatusOr<std::vector<Operation>>> MasterRows::ReadOperations() {
     }
   }
   co_return operations;
+}
+
+Task<absl::StatusOr<std::vector<MasterRows::Made>>> MasterRows::ReadOrigins(
+    std::vector<storage::GroupId> groups) {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  std::vector<Made> all;
+  while (all.size() < groups.size()) {
+    std::vector<txn::Key> keys;
+    for (size_t i = all.size(); i < std::min(groups.size(), all.size() + kOriginsInARead); ++i)
+      keys.push_back(storage::SystemKey(storage::SystemRows::kShards, groups[i].value()));
+    CO_ASSIGN_OR_RETURN(const txn::Values values, co_await reads->Get(std::move(keys)));
+    for (const auto& value : values) {
+      CO_ASSIGN_OR_RETURN(Made made, ParseOrigin(groups[all.size()], value));
+      all.push_back(std::move(made));
+    }
+  }
+  co_return all;
 }
 
 Task<absl::Status> MasterRows::Record(Operation operation) {

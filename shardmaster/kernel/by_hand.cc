@@ -197,6 +197,7 @@ absl::StatusOr<Order> SplitAt(const Picture& picture, const Key& key) {
   return Order{.kind = Order::Kind::kSplit,
                .group = shard->group,
                .at = key,
+               .cause = Order::Cause::kByHand,
                .reason = kByHand,
                .generation = shard->generation,
                .configured_at = shard->configured_at};

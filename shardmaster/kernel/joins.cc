@@ -161,6 +161,7 @@ void Joiner::FreeTablesOfFirstShard(size_t first) {
   orders_.push_back({.kind = Order::Kind::kSplit,
                      .group = shard.group,
                      .at = picture_.system_end,
+                     .cause = Order::Cause::kJoin,
                      .reason = "it commits with other shards, which only its tables can join"});
 }
 

@@ -31,6 +31,22 @@ const char* KindName(Order::Kind kind) {
   return "?";
 }
 
+const char* CauseName(Order::Cause cause) {
+  switch (cause) {
+    case Order::Cause::kByHand:
+      return "by hand";
+    case Order::Cause::kLoad:
+      return "load";
+    case Order::Cause::kSize:
+      return "size";
+    case Order::Cause::kSettings:
+      return "settings";
+    case Order::Cause::kJoin:
+      return "join";
+  }
+  return "?";
+}
+
 std::string ToText(const Order& order, absl::string_view at) {
   std::string text = absl::StrCat("shard ", order.group.value(), ": ", KindName(order.kind));
   if (order.within != storage::KeySet("", "")) {

@@ -3,6 +3,7 @@
 #define SHARDMASTER_KERNEL_ORDER_H_
 
 #include <cstdint>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -29,6 +30,14 @@ struct Order {
     kDivide,  // Makes two ranges of one. Both stay in the shard.
     kUnite,   // The reverse.
   };
+  // What a split is for.
+  enum class Cause : uint8_t {
+    kByHand,
+    kLoad,
+    kSize,
+    kSettings,  // A table or an index needs shards of its own.
+    kJoin,      // The first shard gives up its tables, so that they can join others.
+  };
 
   Kind kind;
   storage::GroupId group;
@@ -48,6 +57,9 @@ struct Order {
   // For the first step of a split for load: all of its parts, and how many a transaction will use.
   std::vector<Part> parts = {};
   double parts_used = 1;
+  // For kSplit. If samples chose the boundaries, they also say how much of the load is cut.
+  Cause cause = Cause::kByHand;
+  std::optional<double> share_cut = {};
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.
@@ -64,6 +76,8 @@ struct Order {
 std::string ToText(const Order& order, absl::string_view at = {});
 // Returns the name shown in views, such as "add replica" or "split".
 const char* KindName(Order::Kind kind);
+// The same for a cause, such as "load" or "by hand".
+const char* CauseName(Order::Cause cause);
 
 // A weight with one decimal, for the reason of an order.
 std::string FormatWeight(double weight);

@@ -103,6 +103,7 @@ Order SplitForSize(const Ledger& ledger, size_t shard, Key at, std::string reaso
   Order order =
       SplitNear(ledger, shard, whole.load.middle)
           .value_or(Order{.kind = Order::Kind::kSplit, .group = whole.group, .at = std::move(at)});
+  order.cause = Order::Cause::kSize;
   order.reason = std::move(reason);
   return order;
 }
@@ -226,6 +227,7 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
     order = {.kind = Order::Kind::kSplit,
              .group = ledger->shard(shard).group,
              .at = std::move(edge),
+             .cause = Order::Cause::kSettings,
              .reason = "a table with settings of its own gets shards of its own"};
   } else {
     order = KeepSizes(*ledger, shard);

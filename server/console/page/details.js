@@ -6,6 +6,7 @@ import {literal, query} from './fetched.js';
 import {heatMap} from './heat.js';
 import {joined, nodeLink, runLink, shardLink, tableLink, tablesIn} from './links.js';
 import {metrics} from './metrics.js';
+import {originOf} from './origins.js';
 import {operations, shardList} from './shards.js';
 import {consoleOf, rows, state} from './state.js';
 import {bytes, count, dateTime, duration, empty, rate, seconds} from './widgets.js';
@@ -54,6 +55,7 @@ export function shardPage(id) {
         leader: nodeLink(shard.leader), size: bytes(shard.bytes),
         'shard requests/s': rate(shard.requests),
       }),
+      originOf(shard.shard),
       shard.not_split && h('p.warn', `It is not split: ${shard.not_split}`),
       tables.length > 0 && h('p.muted', 'Tables, the busiest first: ',
         joined(tables.map(tableLink)))),

@@ -10,6 +10,7 @@ import {heatMap} from './heat.js';
 import {jobs} from './jobs.js';
 import {mainCharts, metrics} from './metrics.js';
 import {health, nodeCards} from './nodes.js';
+import {splits} from './origins.js';
 import {shapePage} from './shapes.js';
 import {operations, shardList, shardMap} from './shards.js';
 import {regionMap} from './regions.js';
@@ -22,7 +23,7 @@ import {tablePage, tables} from './tables.js';
 const TABS = new Map([
   ['#cluster', {
     charts: mainCharts, nodes: nodeCards, regions: regionMap, shards: shardMap, clocks,
-    master: operations,
+    splits, master: operations,
   }],
   ['#activity', {waits: lockWaits, sessions, slow: slowStatements}],
   ['#sql', {}],

@@ -65,5 +65,5 @@ export function watch(changed) {
     ...(rows('nodes').some((node) => node.region) ? ['round_trips'] : [])));
   repeat(1500, () => readViews('lock_waits', 'transactions',
     ...(/^#(activity|node|transaction)/.test(location.hash)
-      ? ['sessions', 'slow_statements', 'truetime'] : ['operations'])));
+      ? ['sessions', 'slow_statements', 'truetime'] : ['operations', 'shard_origins'])));
 }

@@ -79,6 +79,8 @@ Order Halve(const Picture::Shard& shard, std::vector<Part> parts, std::string re
   Order order{.kind = Order::Kind::kSplit,
               .group = shard.group,
               .at = given.span().start,
+              .cause = Order::Cause::kLoad,
+              .share_cut = parts.front().share_cut,
               .reason = std::move(reason)};
   if (!given.ContainsAll(shard.keys.Within({order.at, ""}))) order.within = std::move(given);
   return order;
@@ -134,6 +136,7 @@ std::optional<Order> SplitForLoad(const Ledger& ledger, size_t shard, Homes home
       std::swap(parts.front().keys, parts.back().keys);
   }
   std::erase_if(parts, [](const Part& part) { return part.keys.empty(); });
+  for (Part& part : parts) part.share_cut = cut->share_cut;
   Order order = Halve(whole, parts,
                       absl::StrCat(why, ", and this shard has ", std::lround(whole.load.requests),
                                    " requests a second; it gets ", parts.size(), " parts, and ",
@@ -171,8 +174,10 @@ std::optional<Order> SplitNear(const Ledger& ledger, size_t shard, const storage
   const std::optional<Cut> cut =
       FindCut(ledger.picture(), whole, {.into_sets = true, .near = near});
   if (!cut || cut->parts[0].empty() || cut->parts[1].empty()) return std::nullopt;
-  return Halve(whole, {{.keys = cut->parts[0], .node = {}}, {.keys = cut->parts[1], .node = {}}},
-               "");
+  Order order =
+      Halve(whole, {{.keys = cut->parts[0], .node = {}}, {.keys = cut->parts[1], .node = {}}}, "");
+  order.share_cut = cut->share_cut;
+  return order;
 }
 
 std::optional<Order> PlacePart(Ledger* ledger, size_t shard) {
