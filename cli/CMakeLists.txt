@@ -119,6 +119,7 @@ endif()
 
 add_subdirectory(application)
 add_subdirectory(paper)
+add_subdirectory(scale)
 add_subdirectory(reference)
 
 add_library(cli_main OBJECT main.cc)
@@ -129,7 +130,7 @@ use_exceptions(cli_main)
 # larger one (commands/launcher.h). So the demo's shell opens before the simulator is built.
 
 # Ninja gives the name `isochron` to the first program with that file name, so this one is first.
-set(with_simulator cli_main cli_application cli_paper cli_reference)
+set(with_simulator cli_main cli_application cli_paper cli_scale cli_reference)
 add_isochron_executable(isochron simulation commands/bench_launcher.cc)
 target_link_libraries(isochron PRIVATE ${with_simulator})
 link_hot_floors_first(isochron)

@@ -34,7 +34,7 @@ std::vector<CommandGroup> CommandGroups() {
             MakeRecoverCommand}},
           {"Measure",
            {MakeBankCommand, MakeCommitWaitCommand, MakeTpccCommand, MakeTrueTimeCommand,
-            MakePaperCommand, MakeBenchCommand}},
+            MakeScaleCommand, MakePaperCommand, MakeBenchCommand}},
           {"Simulate and check", {MakePlaygroundCommand, MakeSimCommand, MakeCheckCommand}}};
 }
 

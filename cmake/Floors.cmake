@@ -18,7 +18,7 @@ set(ISOCHRON_FLOORS
     sql/services/standby sql/services/backup sql/services/flashback sql/extensions sql/assembly
     server/http server workload/checker workload/keys workload/sql simulation/explorer
     simulation/playground simulation/protocol simulation/nodes cli/common cli/simulator cli
-    cli/paper cli/reference cli/application)
+    cli/paper cli/scale cli/reference cli/application)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The files that match ISOCHRON_HOT_SOURCES are optimised even within a cold

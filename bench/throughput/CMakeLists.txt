@@ -1,4 +1,4 @@
 add_isochron_benchmark(
   simulated_cluster
-  SOURCES loaded_cluster.cc simulated_cluster.cc
+  SOURCES simulated_cluster.cc
   LINK simulation_nodes nlohmann_json::nlohmann_json)

@@ -11,15 +11,41 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "bench/throughput/loaded_cluster.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/base/json_text.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/simulated/processor.h"
+#include "simulation/nodes/loaded/loaded_cluster.h"
 
 namespace {
 
-using bench::LoadedCluster;
+using simulation::LoadedCluster;
 using Json = nlohmann::json;
+
+// The transaction of one node's clients.
+struct ClientScript {
+  // A transaction draws a number from `low` to `high`, which stands for :name in its statements.
+  struct Draw {
+    std::string name;
+    int64_t low;
+    int64_t high;
+  };
+
+  std::vector<Draw> draws;
+  std::vector<std::string> statements;
+};
+
+std::vector<std::string> DrawStatements(const ClientScript& script, runtime::Random* random) {
+  std::vector<std::pair<std::string, std::string>> values;
+  values.reserve(script.draws.size());
+  for (const ClientScript::Draw& draw : script.draws) {
+    values.emplace_back(":" + draw.name, absl::StrCat(random->Uniform(draw.low, draw.high)));
+  }
+  std::vector<std::string> statements = script.statements;
+  for (std::string& text : statements) absl::StrReplaceAll(values, &text);
+  return statements;
+}
 
 runtime::Duration FromSeconds(double seconds) {
   return std::chrono::round<runtime::Duration>(std::chrono::duration<double>(seconds));
@@ -27,29 +53,24 @@ runtime::Duration FromSeconds(double seconds) {
 
 double ToSeconds(runtime::Duration time) { return std::chrono::duration<double>(time).count(); }
 
-void LimitNodes(const Json& request, simulated::Universe* universe) {
+void LimitNodes(const Json& request, LoadedCluster* cluster) {
   std::vector<simulated::WorkCost> costs;
   for (const Json& cost : request.at("costs")) {
     costs.push_back(
         {cost.at("counter"), FromSeconds(cost.at("on_loop")), FromSeconds(cost.at("beside"))});
   }
-  for (const auto& [id, node] : universe->nodes()) {
-    simulated::Processor& processor = node->processor();
-    processor.SetItemCost({});
-    processor.SetCosts(costs);
-    processor.SetBudget({.cores = request.at("cores"),
-                         .background = request.at("background"),
-                         .period = FromSeconds(request.at("period"))});
-  }
+  cluster->Limit(std::move(costs), {.cores = request.at("cores"),
+                                    .background = request.at("background"),
+                                    .period = FromSeconds(request.at("period"))});
 }
 
 void AddClients(const Json& request, LoadedCluster* cluster) {
-  bench::ClientScript script{.draws = {}, .statements = request.at("statements")};
+  ClientScript script{.draws = {}, .statements = request.at("statements")};
   for (const auto& [name, range] : request.at("draws").items()) {
     script.draws.push_back({name, range.at(0), range.at(1)});
   }
   cluster->AddClients(runtime::NodeId(request.at("node").get<uint32_t>()), request.at("clients"),
-                      script);
+                      [script](runtime::Random* random) { return DrawStatements(script, random); });
 }
 
 Json ReadNodes(const Json& request, simulated::Universe* universe) {
@@ -81,9 +102,9 @@ absl::StatusOr<Json> Answer(const Json& request, std::unique_ptr<LoadedCluster>*
   if (action == "start") {
     *started = std::make_unique<LoadedCluster>(
         request.at("seed"),
-        bench::ClusterShape{request.at("nodes"), request.at("shard_loops"),
-                            request.at("session_loops"), FromSeconds(request.at("epsilon")),
-                            FromSeconds(request.at("sync"))});
+        simulation::LoadedShape{request.at("nodes"), request.at("shard_loops"),
+                                request.at("session_loops"), FromSeconds(request.at("epsilon")),
+                                FromSeconds(request.at("sync"))});
   }
   LoadedCluster* const cluster = started->get();
   if (cluster == nullptr) return absl::FailedPreconditionError("no cluster has started");
@@ -92,7 +113,7 @@ absl::StatusOr<Json> Answer(const Json& request, std::unique_ptr<LoadedCluster>*
   if (action == "start") {
     RETURN_IF_ERROR(cluster->Open());
   } else if (action == "limit") {
-    LimitNodes(request, &cluster->universe());
+    LimitNodes(request, cluster);
   } else if (action == "load") {
     AddClients(request, cluster);
   } else if (action == "wait") {

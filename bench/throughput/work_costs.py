@@ -6,7 +6,7 @@ from pathlib import Path
 
 from nodes import COUNTERS, Totals
 
-FILE = Path(__file__).with_name("costs.json")
+FILE = Path(__file__).resolve().parents[2] / "simulation/nodes/loaded/costs.json"
 # The time that passes. Its cost is what a node uses in a second without work.
 BACKGROUND = "second"
 KINDS = (*COUNTERS, BACKGROUND)

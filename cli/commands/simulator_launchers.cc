@@ -27,6 +27,12 @@ std::unique_ptr<Command> MakePaperCommand() {
                       kWithSimulator);
 }
 
+std::unique_ptr<Command> MakeScaleCommand() {
+  return MakeLauncher("scale",
+                      "Add simulated nodes under load, and watch the shards split and spread",
+                      kWithSimulator);
+}
+
 // It describes the flags of the commands above.
 std::unique_ptr<Command> MakeGenerateCommand() {
   return MakeLauncher("generate", "Write the manual pages, and completion for bash and zsh",

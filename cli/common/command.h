@@ -58,6 +58,7 @@ std::unique_ptr<Command> MakeMigrateCommand();
 std::unique_ptr<Command> MakePaperCommand();
 std::unique_ptr<Command> MakePlaygroundCommand();
 std::unique_ptr<Command> MakeRecoverCommand();
+std::unique_ptr<Command> MakeScaleCommand();
 std::unique_ptr<Command> MakeShardsCommand();
 std::unique_ptr<Command> MakeSimCommand();
 std::unique_ptr<Command> MakeSqlCommand();

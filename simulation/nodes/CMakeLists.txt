@@ -23,6 +23,7 @@ add_floor(
           overload/overload_scenario.cc overload/queue_history.cc overload/watched_session.cc
           application/application_run.cc application/breach_film.cc application/episode.cc
           application/invariants.cc application/script_client.cc application/user_session.cc
+          loaded/fitted_costs.cc loaded/loaded_cluster.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/engine/types sql/engine/catalog
          sql/engine/exec sql/engine/liveness sql/engine/coordination sql/engine/session
          sql/services/subscriptions server workload/keys workload/sql simulation/protocol
@@ -31,6 +32,6 @@ add_floor(
 add_custom_command(
   OUTPUT embedded.cc
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=embedded.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/story/embed.cmake
-  DEPENDS story/scripts.txt story/embed.cmake
-  COMMENT "Embedding the scripts of the plays")
+  DEPENDS story/scripts.txt story/embed.cmake loaded/costs.json
+  COMMENT "Embedding the scripts of the plays, and the costs")
 target_sources(simulation_nodes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)

@@ -36,7 +36,7 @@ ROOMS = {
     "workload/sql": ["transactions", "administration", "script", "tpcc"],
     "simulation/protocol": ["frame", "paxos", "story", "transactions", "scenarios", "steered"],
     "simulation/nodes": ["servers", "story", "scenarios", "steered", "serial", "backup",
-                         "overload", "application"],
+                         "overload", "application", "loaded"],
 }
 
 # The floors of the preset `core`. They include only each other.
@@ -45,13 +45,14 @@ CORE = {"runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "
         "simulation/explorer", "simulation/playground", "simulation/protocol", "cli/common",
         "cli/simulator"}
 
-COMMAND_LINE = {"cli/common", "cli/simulator", "cli", "cli/paper", "cli/reference",
+COMMAND_LINE = {"cli/common", "cli/simulator", "cli", "cli/paper", "cli/scale", "cli/reference",
                 "cli/application"}
 
 # Each key may be included only by the listed floors, and by tests.
 KNOWN_ONLY_TO = {
     "runtime/real": {"server", *COMMAND_LINE},
-    "runtime/simulated": {"simulation/protocol", "simulation/nodes", "cli/simulator", "cli/paper"},
+    "runtime/simulated": {"simulation/protocol", "simulation/nodes", "cli/simulator", "cli/paper",
+                          "cli/scale"},
 }
 
 # The parts of sql/, and the other parts that each may include.

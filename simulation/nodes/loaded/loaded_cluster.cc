@@ -1,4 +1,4 @@
-#include "bench/throughput/loaded_cluster.h"
+#include "simulation/nodes/loaded/loaded_cluster.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,18 +6,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "cluster/founding/arrival.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/error.h"
 
-namespace bench {
+namespace simulation {
 namespace {
 
 using runtime::NodeId;
 using runtime::Task;
-using simulation::SessionLine;
-using simulation::UserSession;
 
 constexpr int kFirstNodes = 3;
 // Only a cluster that hangs lets anybody wait this long.
@@ -32,7 +29,7 @@ cluster::Founding PlanGrownCluster(runtime::Random* random, int nodes) {
   return plan;
 }
 
-server::NodeOptions OptionsOfRealNodes(const ClusterShape& shape) {
+server::NodeOptions OptionsOfRealNodes(const LoadedShape& shape) {
   server::NodeOptions options;
   options.shard_loops = shape.shard_loops;
   options.shards.machine.row_cache_bytes = size_t{256} << 20;
@@ -44,17 +41,6 @@ server::NodeOptions OptionsOfRealNodes(const ClusterShape& shape) {
 Task<void> StoreAnswer(UserSession* session, std::string text,
                        std::shared_ptr<std::optional<SessionLine::Answer>> answer) {
   *answer = co_await session->Run(std::move(text));
-}
-
-std::vector<std::string> DrawStatements(const ClientScript& script, runtime::Random* random) {
-  std::vector<std::pair<std::string, std::string>> values;
-  values.reserve(script.draws.size());
-  for (const ClientScript::Draw& draw : script.draws) {
-    values.emplace_back(":" + draw.name, absl::StrCat(random->Uniform(draw.low, draw.high)));
-  }
-  std::vector<std::string> statements = script.statements;
-  for (std::string& text : statements) absl::StrReplaceAll(values, &text);
-  return statements;
 }
 
 Task<absl::Status> RunUntilCommitted(UserSession* session, std::vector<std::string> statements) {
@@ -73,25 +59,45 @@ Task<absl::Status> RunUntilCommitted(UserSession* session, std::vector<std::stri
 
 }  // namespace
 
-LoadedCluster::LoadedCluster(uint64_t seed, ClusterShape shape)
+LoadedCluster::LoadedCluster(uint64_t seed, LoadedShape shape)
     : universe_(seed, {.buggify = false}) {
   founding_.plan = PlanGrownCluster(&universe_.random(), shape.nodes);
   founding_.epsilon_min = shape.epsilon;
   founding_.keeps_options = true;
-  simulated::NodeOptions machine{.loops = shape.shard_loops + shape.session_loops};
-  machine.blocking_threads *= shape.shard_loops;
-  machine.disk.sync_min = machine.disk.sync_mean = shape.sync / 2;
-  machine.program = [this, options = OptionsOfRealNodes(shape)](runtime::World& world) {
-    return std::make_unique<simulation::ServerNode>(
-        &universe_, static_cast<simulated::NodeWorld*>(&world), &founding_, options);
+  machine_.loops = shape.shard_loops + shape.session_loops;
+  machine_.blocking_threads *= shape.shard_loops;
+  machine_.disk.sync_min = machine_.disk.sync_mean = shape.sync / 2;
+  machine_.program = [this, options = OptionsOfRealNodes(shape)](runtime::World& world) {
+    return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
+                                        &founding_, options);
   };
-  for (const NodeId node : founding_.plan.nodes) universe_.AddNode(node, machine);
+  for (const NodeId node : founding_.plan.nodes) universe_.AddNode(node, machine_);
   asker_ = std::make_unique<UserSession>(&universe_, 0, kAnswerWithin);
+}
+
+NodeId LoadedCluster::AddNode() {
+  const NodeId id = founding_.plan.nodes.emplace_back(founding_.plan.nodes.back().value() + 1);
+  ApplyLimit(&universe_.AddNode(id, machine_));
+  return id;
+}
+
+void LoadedCluster::Limit(std::vector<simulated::WorkCost> costs,
+                          simulated::ProcessorBudget budget) {
+  costs_ = std::move(costs);
+  budget_ = budget;
+  for (const auto& [id, node] : universe_.nodes()) ApplyLimit(node.get());
+}
+
+void LoadedCluster::ApplyLimit(simulated::NodeWorld* node) {
+  if (!budget_) return;
+  node->processor().SetItemCost({});
+  node->processor().SetCosts(costs_);
+  node->processor().SetBudget(*budget_);
 }
 
 absl::Status LoadedCluster::Open() {
   const auto serves = [this](NodeId node) {
-    const simulation::ServerNode* const server = simulation::FindServerNode(universe_.node(node));
+    const ServerNode* const server = FindServerNode(universe_.node(node));
     return server != nullptr && server->healthy();
   };
   const bool open = universe_.RunUntil(
@@ -107,11 +113,11 @@ absl::StatusOr<workload::SqlResult> LoadedCluster::Ask(std::string text) {
   RETURN_IF_ERROR(universe_.violation());
   if (!answer->has_value()) return absl::DeadlineExceededError("node 1 does not answer");
   const SessionLine::Answer& results = **answer;
-  if (!results.ok()) return absl::UnknownError(simulation::DescribeError(results.status()));
+  if (!results.ok()) return absl::UnknownError(DescribeError(results.status()));
   return results->empty() ? workload::SqlResult() : results->back();
 }
 
-void LoadedCluster::AddClients(NodeId node, int count, const ClientScript& script) {
+void LoadedCluster::AddClients(NodeId node, int count, const Script& script) {
   stopping_ = false;
   clients_ += count;
   for (int i = 0; i < count; ++i) {
@@ -131,18 +137,18 @@ absl::Status LoadedCluster::StopClients() {
   return ended ? absl::OkStatus() : absl::DeadlineExceededError("a transaction does not end");
 }
 
-Task<void> LoadedCluster::RunClient(NodeId node, ClientScript script, runtime::Random random) {
+Task<void> LoadedCluster::RunClient(NodeId node, Script script, runtime::Random random) {
   UserSession session(&universe_, node.value() - 1, kAnswerWithin);
   absl::Status done;
   while (done.ok() && !stopping_) {
-    done = co_await RunUntilCommitted(&session, DrawStatements(script, &random));
+    done = co_await RunUntilCommitted(&session, script(&random));
+    if (done.ok()) ++commits_;
   }
   if (!done.ok()) {
-    universe_.Fail(
-        absl::StrCat("a client of node ", node.value(), ": ", simulation::DescribeError(done)));
+    universe_.Fail(absl::StrCat("a client of node ", node.value(), ": ", DescribeError(done)));
   }
   session.MoveOn();
   --clients_;
 }
 
-}  // namespace bench
+}  // namespace simulation
