@@ -260,6 +260,9 @@ class PageTest(Browser):
         self.click("Split", "#shards")
         self.find("#split [name=key]").send_keys("500\n")
         self.see("#shards", "(9) to (500)")
+        self.see("#splits", "at halves (500) · it was asked for")
+        self.find("#splits a").click()
+        self.see("#page", "by hand")
 
     def test_the_page_fits_a_phone(self):
         self.connect(self.demo.sql[0]).execute("BEGIN; SELECT 1; COMMIT")

@@ -16,7 +16,8 @@ const shardNumber = (shard) => link(shard, 'shard', shard);
 
 function describe(origin) {
   if (!isSplit(origin)) return h('p.muted', `No split made it: ${origin.reason}.`);
-  const cut = origin.share_cut !== null && `cuts ${Math.round(100 * origin.share_cut)} % of the load`;
+  const percent = Math.round(100 * origin.share_cut);
+  const cut = origin.share_cut !== null && `cuts ${percent} % of the load`;
   return h('.operation', {'data-key': origin.shard},
     h('small', origin.ordered !== null && dateTime(origin.ordered)),
     h('p', 'Shard ', shardNumber(origin.shard), ' was split off ',
@@ -32,7 +33,10 @@ export function originOf(shard) {
 
 export function splits() {
   if (state.views.shard_origins === null) return empty('The master’s shard does not answer.');
-  const all = rows('shard_origins').filter(isSplit).toSorted((a, b) => b.shard - a.shard);
+  if (!state.views.shard_origins) return empty('Loading…');
+  const present = new Set(rows('shards').map(({shard}) => shard));
+  const all = rows('shard_origins').filter((origin) => isSplit(origin) && present.has(origin.shard))
+    .toSorted((a, b) => b.shard - a.shard);
   if (all.length === 0) return empty('No shard comes from a split.');
   return [all.slice(0, SPLITS_SHOWN).map(describe), shownOf(SPLITS_SHOWN, all.length, 'split')];
 }

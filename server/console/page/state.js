@@ -47,6 +47,12 @@ async function readViews(...names) {
   }
 }
 
+// An origin never changes, and reading them all in each poll would load the first shard.
+function lacksOrigins() {
+  const known = new Set(rows('shard_origins').map(({shard}) => shard));
+  return known.size === 0 || rows('shards').some(({shard}) => !known.has(shard));
+}
+
 // Calls `changed` after each poll. A hidden tab polls once a minute, which keeps its login alive.
 export function watch(changed) {
   async function repeat(pauseMs, poll) {
@@ -64,6 +70,7 @@ export function watch(changed) {
     ...(rows('truetime').some((clock) => clock.source === 'cluster') ? ['cluster_time'] : []),
     ...(rows('nodes').some((node) => node.region) ? ['round_trips'] : [])));
   repeat(1500, () => readViews('lock_waits', 'transactions',
+    ...(lacksOrigins() ? ['shard_origins'] : []),
     ...(/^#(activity|node|transaction)/.test(location.hash)
-      ? ['sessions', 'slow_statements', 'truetime'] : ['operations', 'shard_origins'])));
+      ? ['sessions', 'slow_statements', 'truetime'] : ['operations'])));
 }
