@@ -25,7 +25,7 @@ class GrowthChart {
   std::string DrawBar(double rate) const;
 
   const int nodes_at_end_;
-  double full_rate_ = 0;   // That of a full bar.
+  double full_rate_ = 0;   // A full bar stands for this rate.
   std::string not_split_;  // The last such reason that was shown, without its figures.
 };
 

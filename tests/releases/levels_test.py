@@ -253,6 +253,16 @@ class Levels(unittest.TestCase):
         self.assertEqual(["[7,7]"], node.sql(f"{keyed}; {search}"))
         until("the index is measured", lambda: node.sql(measured) == ["3000|f"])
 
+    def test_the_cause_of_a_split_is_stored_from_level_4(self):
+        node = self.start_old_cluster(level=3)
+        causes = ("SELECT split_key, cause FROM isochron.shard_origins "
+                  "WHERE split_key LIKE 'halves%' ORDER BY shard")
+        node.sql("CREATE TABLE halves (id int PRIMARY KEY)")
+        node.sql("SELECT isochron.split_at('halves', '1')")
+        self.assertEqual(0, finalize(node)[0])
+        node.sql("SELECT isochron.split_at('halves', '2')")
+        until("both splits", lambda: node.sql(causes) == ["halves (1)|", "halves (2)|by hand"])
+
     def test_the_row_type_of_a_new_view_waits_for_the_level_of_the_view(self):
         node = self.start_old_cluster(level=3)
         node.sql("CREATE TYPE own AS (n int)")
