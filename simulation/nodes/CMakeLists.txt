@@ -3,7 +3,7 @@ add_floor(
   SOURCES servers/loop_shuffler.cc servers/node_client.cc servers/schema_leftovers.cc
           servers/server_cluster.cc servers/server_node.cc servers/server_sight.cc
           servers/session_connection.cc servers/simulated_dialer.cc servers/standstill_watcher.cc
-          servers/stream_subscriber.cc
+          servers/set_splitter.cc servers/stream_subscriber.cc
           story/scripted_plays.cc story/sql_plays.cc story/stage.cc
           scenarios/across_scenario.cc scenarios/backup_scenario.cc
           scenarios/broken_link_scenario.cc scenarios/bulk_scenario.cc scenarios/cut_off_scenario.cc
@@ -15,7 +15,7 @@ add_floor(
           scenarios/replay_scenario.cc scenarios/scenarios.cc scenarios/sql_scenarios.cc
           scenarios/standby_scenario.cc scenarios/stream_scenario.cc
           scenarios/subscription_scenario.cc scenarios/thresholds_scenario.cc
-          scenarios/upgrade_scenario.cc
+          scenarios/sets_scenario.cc scenarios/tenants_scenario.cc scenarios/upgrade_scenario.cc
           steered/loop_moments.cc steered/schema_moments.cc steered/server_moments.cc
           serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc

@@ -21,6 +21,7 @@ if(NOT ISOCHRON_CORE)
       serial_test.cc
       shop_test.cc
       shortcuts_test.cc
+      splits_test.cc
       true_reads_test.cc
       zoned_cluster.cc
       far_rows_test.cc
@@ -64,7 +65,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         truetime-leap cluster-time truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
-        sql-across sql-overload sql-ids sql-notify
+        sql-across sql-overload sql-ids sql-notify sql-tenants sql-sets
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
         sql-subscription sql-standby sql-routes sql-thresholds
@@ -107,6 +108,12 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-thresholds")  # The long run has each of its scenarios twice.
     set(first 4-6 1)
     set(more 7-28 2)
+  elseif(scenario STREQUAL "sql-sets")  # One seed for each of its scenarios.
+    set(first 1-5 1)
+    set(more 6-20 1)
+  elseif(scenario STREQUAL "sql-tenants")
+    set(first 1-3 1)
+    set(more 4-15 1)
   elseif(scenario STREQUAL "paxos-rest")
     set(first 1-12 1)
     set(more 13-100 4)

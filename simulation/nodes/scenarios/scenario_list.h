@@ -44,6 +44,8 @@ Scenario SqlIdsScenario();
 Scenario SqlNotifyScenario();
 Scenario SqlLocalReadsScenario();
 Scenario SqlUpgradeScenario();
+Scenario SqlTenantsScenario();
+Scenario SqlSetsScenario();
 
 // The scenarios of steered/, with their required probes.
 Scenario SqlClocksScenario();
