@@ -88,9 +88,9 @@ absl::StatusOr<GrowthInterval> Growth::RunUntil(runtime::Duration end) {
 absl::Status Growth::AddLeaders(GrowthInterval* interval) {
   ASSIGN_OR_RETURN(const workload::SqlResult shards,
                    cluster_.Ask("SELECT leader, not_split FROM isochron.shards "
-                                "WHERE tables <> '' AND leader IS NOT NULL ORDER BY requests"));
+                                "WHERE tables <> '' ORDER BY requests"));
   for (const auto& row : shards.rows) {
-    ++interval->leaders.at(std::stoul(row[0].value_or("")) - 1);
+    ++(row[0] ? interval->leaders.at(std::stoul(row[0].value_or("")) - 1) : interval->silent);
     interval->not_split = row[1].value_or(interval->not_split);
   }
   return absl::OkStatus();

@@ -38,6 +38,7 @@ struct GrowthInterval {
   double cpu = 0;  // The share of all nodes' budgets that was used.
   // For each node, the shards of the bank that it leads at the end.
   std::vector<int> leaders = {};
+  int silent = 0;  // The shards whose leader did not answer in time, or that have none.
   std::vector<Split> splits = {};  // Those that no earlier interval has.
   std::string not_split = {};      // Why a busy shard stays whole, if there is one.
 };

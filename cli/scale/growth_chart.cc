@@ -67,6 +67,8 @@ std::string GrowthChart::Draw(const GrowthInterval& interval) {
   std::string text =
       absl::StrFormat("%3.0f s %5d %3.0f %% %6.0f %s %s\n", interval.end, nodes, 100 * interval.cpu,
                       interval.rate, DrawBar(interval.rate), DrawLeaders(interval.leaders));
+  if (interval.silent > 0)
+    absl::StrAppend(&text, "      shards without an answer from a leader: ", interval.silent, "\n");
   for (const GrowthInterval::Split& split : interval.splits)
     text += Paragraph("      split: ", DescribeSplit(split));
   std::string words = interval.not_split;

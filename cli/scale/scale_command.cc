@@ -81,9 +81,13 @@ nlohmann::json IntervalToJson(const GrowthInterval& interval) {
                       {"reason", split.reason}});
     if (split.share_cut) splits.back()["share_cut"] = *split.share_cut;
   }
-  return {{"end_s", interval.end},          {"nodes", interval.leaders.size()},
-          {"rate", interval.rate},          {"cpu", interval.cpu},
-          {"leaders", interval.leaders},    {"splits", splits},
+  return {{"end_s", interval.end},
+          {"nodes", interval.leaders.size()},
+          {"rate", interval.rate},
+          {"cpu", interval.cpu},
+          {"leaders", interval.leaders},
+          {"silent_shards", interval.silent},
+          {"splits", splits},
           {"not_split", interval.not_split}};
 }
 
