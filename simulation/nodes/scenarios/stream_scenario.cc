@@ -125,8 +125,11 @@ class StreamWorkload {
  public:
   static constexpr int kRows = 12;
 
-  StreamWorkload(simulated::Universe* universe, SessionConnector* connector)
-      : universe_(*universe), connector_(*connector), random_(universe->random().Fork()) {}
+  StreamWorkload(simulated::Universe* universe, SessionConnector* connector, size_t note_bytes)
+      : universe_(*universe),
+        connector_(*connector),
+        note_bytes_(note_bytes),
+        random_(universe->random().Fork()) {}
 
   void Stop() { stopped_ = true; }
   size_t transactions() const { return subscriber_ ? subscriber_->transactions() : 0; }
@@ -251,7 +254,8 @@ class StreamWorkload {
     };
     if (random_.Chance(0.02)) return Refill(token);
     if (random_.Chance(0.1)) return update(a, "id = -id");
-    if (random_.Chance(0.02)) return update(a, "note = repeat('x', 100000)");
+    if (random_.Chance(0.02))
+      return update(a, absl::Substitute("note = repeat('x', $0)", note_bytes_));
     if (random_.Chance(0.2)) {
       return update(a, "place = 0") + update(b, absl::StrCat("place = ", a)) +
              update(0, absl::StrCat("place = ", b));
@@ -325,6 +329,7 @@ class StreamWorkload {
 
   simulated::Universe& universe_;
   SessionConnector& connector_;
+  const size_t note_bytes_;  // The size of a large row.
   runtime::Random random_;
   workload::PatientClient client_{&connector_, kPatience};
   std::shared_ptr<StreamSubscriber> subscriber_;
@@ -351,7 +356,9 @@ void RunSqlStreamScenario(simulated::Universe* universe) {
   if (fills_journal) AllowLargeKeys(&cluster.node_options());
   SessionConnector connector(universe);
   runtime::Random& random = universe->random();
-  StreamWorkload stream(universe, &connector);
+  // On slow links, a commit of a thousand parts lasts so long that it looks like a standstill.
+  const bool has_tiny_parts = cluster.node_options().gateway.part_bytes < 400;
+  StreamWorkload stream(universe, &connector, has_tiny_parts ? 25'000 : 100'000);
   workload::SqlMeddler meddler(
       random.Fork(), &connector,
       {.table = "streamed", .keys = StreamWorkload::kRows, .nodes = cluster.nodes()});
