@@ -82,7 +82,8 @@ option:
      "CREATE EXTENSION [IF NOT EXISTS] name [SCHEMA schema] [VERSION version] [CASCADE]"},
     {"CREATE INDEX,CREATE UNIQUE INDEX", "builds an index while the table stays in use",
      R"(CREATE [UNIQUE] INDEX [[IF NOT EXISTS] name] ON table [USING {btree | gin}]
-    ({column | (expression)} [ASC | DESC], ...) [INCLUDE (column, ...)] [WHERE condition])"},
+    ({column | (expression)} [ASC | DESC], ...) [INCLUDE (column, ...)]
+    [WITH (buckets = n)] [WHERE condition])"},
     {"CREATE MATERIALIZED VIEW", "stores the result of a query",
      "CREATE MATERIALIZED VIEW [IF NOT EXISTS] name [(column, ...)] AS query [WITH NO DATA]"},
     {"CREATE ROLE,CREATE USER", "creates a role; CREATE USER implies LOGIN",

@@ -16,6 +16,7 @@
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
 #include "sql/engine/catalog/catalog.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/define/placements/storage_parameters.h"
 #include "sql/engine/rows/key_names.h"
 #include "sql/engine/types/error.h"
@@ -95,6 +96,8 @@ absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_v
   if (table->columns[table->primary().columns[0].column].hidden) {
     return Reject(absl::StrCat("\"", name, "\" has no primary key to split it at"));
   }
+  if (sql::BucketsOf(table->primary()) > 0)
+    return sql::NotSupported("a split point in a primary key with buckets");
   sql::Table cut = *table;
   cut.split_at = absl::StartsWith(values, "(")
                      ? values

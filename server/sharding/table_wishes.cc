@@ -8,9 +8,11 @@
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/layout/local_reads.h"
 #include "sql/engine/catalog/layout/placement_uses.h"
 #include "sql/engine/define/placements/storage_parameters.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/key_datum.h"
 #include "sql/engine/rows/row_family.h"
 #include "storage/key_encoding.h"
@@ -45,6 +47,20 @@ std::vector<storage::Key> CutsOfTables(const sql::Catalog& catalog) {
     if (!ranges.ok()) continue;
     // The table's end is not pinned: the next keys belong to another such table or a dropped one.
     for (const storage::KeyRange& range : *ranges) cuts.push_back(range.start);
+  }
+  return cuts;
+}
+
+// The first and the last bucket of an index share their shards with the keys around it.
+std::vector<storage::Key> CutsOfBuckets(const sql::Catalog& catalog) {
+  std::vector<storage::Key> cuts;
+  for (const sql::Table* table : catalog.tables()) {
+    // A partitioned table has no entries, and a temporary one has a single writer.
+    if (table->partitioning || table->temporary()) continue;
+    for (const sql::Index& index : table->indexes) {
+      for (uint32_t bucket = 1; bucket < sql::BucketsOf(index); ++bucket)
+        cuts.push_back(sql::BucketRange(table->id, index.id, bucket).start);
+    }
   }
   return cuts;
 }
@@ -101,6 +117,7 @@ storage::Key WholeValues(const sql::Catalog& catalog, const storage::Key& key, s
     absl::string_view rest = key;
     if (index.inverted || !absl::ConsumePrefix(&rest, sql::IndexPrefix(table->id, index.id)))
       continue;
+    rest = absl::ClippedSubstr(key, sql::StartOfColumns(*table, index));
     storage::KeyReader reader(rest);
     for (const sql::IndexColumn& column : index.columns) {
       if (key.size() - rest.size() >= bytes || column.by_extent ||
@@ -144,8 +161,10 @@ runtime::Task<absl::StatusOr<shardmaster::RangeWishes>> ReadTableWishes(
                                   .apart = sql::RangesWithLocalReads(*catalog),
                                   .cuts = CutsOfTables(*catalog),
                                   .layout = LayoutOf(catalog)};
+  const std::vector<storage::Key> buckets = CutsOfBuckets(*catalog);
+  wishes.cuts.insert(wishes.cuts.end(), buckets.begin(), buckets.end());
   // A standby creates a single shard for a table with split_at, so the master must split it.
-  if (catalog->is_standby()) wishes.due_cuts = wishes.cuts;
+  wishes.due_cuts = catalog->is_standby() ? wishes.cuts : buckets;
   co_return wishes;
 }
 

@@ -4,6 +4,7 @@
 //   named placements, WITH (replicas = ...)     places
 //   WITH (local_reads)                          ranges that are kept apart
 //   WITH (split_at = ...)                       cuts
+//   WITH (buckets = ...)                        cuts that are due
 //   a row and the rows interleaved in it        a family
 #ifndef SERVER_SHARDING_TABLE_WISHES_H_
 #define SERVER_SHARDING_TABLE_WISHES_H_

@@ -42,6 +42,7 @@ add_floor(
     tables/alter_descendants.cc
     tables/alter_hints.cc
     tables/audited_tables.cc
+    tables/bucketing.cc
     tables/composite_order.cc
     tables/constraints.cc
     tables/create_table.cc

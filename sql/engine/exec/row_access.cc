@@ -96,6 +96,23 @@ bool PaysToScanAtOnce(const RowRead& read) {
          (read.program != nullptr && std::ranges::any_of(read.scans, is_large));
 }
 
+// Like ScanAtOnce(). The rows of all pages come first, because the holder of a row in one bucket
+// also has gaps in the others, and a scan would wait for those.
+ReadTask ScanEachAtOnce(txn::Transaction* transaction, RowRead read, txn::LockMode mode) {
+  txn::ReadQuery query{.lock = txn::kNoLock};
+  query.at_once = PaysToScanAtOnce(read);
+  query.scans = std::move(read.scans);
+  CO_ASSIGN_OR_RETURN(txn::ReadResult seen, co_await transaction->Read(txn::ReadQuery(query)));
+  std::vector<txn::Key> keys;
+  for (txn::ScanPage& page : seen.pages) {
+    for (txn::ScannedRow& row : page.rows) keys.push_back(std::move(row.key));
+  }
+  CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, std::move(keys), mode));
+  query.lock = mode;
+  query.program = std::move(read.program);
+  co_return co_await transaction->Read(std::move(query));
+}
+
 Task<absl::Status> ScanInto(txn::ReadOnly* reads, txn::ScanQuery query, txn::RowProgramPtr program,
                             txn::ScanPage* page) {
   CO_ASSIGN_OR_RETURN(*page,
@@ -227,7 +244,8 @@ ReadTask TransactionRows::Read(RowRead read) {
     case RowRead::Kind::kScans:
       if (IsNoWait(read.lock) && read.is_basic())
         return ReadOfPage(ScanAtOnce(&transaction_, std::move(read.scans.front()), mode));
-      if (IsNoWait(read.lock) || read.scans.empty()) return ReadInSteps(std::move(read));
+      if (read.scans.empty()) return ReadInSteps(std::move(read));
+      if (IsNoWait(read.lock)) return ScanEachAtOnce(&transaction_, std::move(read), mode);
       query.at_once = PaysToScanAtOnce(read);
       query.scans = std::move(read.scans);
       query.program = std::move(read.program);

@@ -7,6 +7,7 @@
 #include "absl/container/inlined_vector.h"
 #include "runtime/base/check.h"
 #include "runtime/base/status_macros.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/column_coding.h"
 #include "sql/engine/rows/sql_cutter.h"
 #include "sql/engine/rows/value_format.h"
@@ -174,6 +175,10 @@ BlockDecoder::BlockDecoder(const IndexCodec* codec) : codec_(*codec) {
 BlockDecoder::KeyMatch BlockDecoder::MatchKeys(const PackedKeys& keys) const {
   size_t at = 0;
   KeyMatch match = {.share = MatchKeyBytes(keys, codec_.prefix_, &at)};
+  if (match.share == Share::kAll && codec_.buckets_ > 0) {
+    at += kBucketBytes;
+    if (at > keys.front_bytes()) return {};
+  }
   auto mark = codec_.marks_.begin();
   for (size_t i = 0; match.share == Share::kAll; ++i) {
     for (; mark != codec_.marks_.end() && mark->columns == i; ++mark) {

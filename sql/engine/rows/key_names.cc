@@ -12,6 +12,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/buckets.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/key_datum.h"
 #include "sql/engine/types/format.h"
 #include "storage/key_encoding.h"
@@ -60,6 +62,12 @@ const Index* TakeIndex(const Table& table, absl::string_view* key) {
 // Decodes the index's columns from `first` on. Returns false if the key ends early.
 bool TakeValues(const Table& table, const Index& index, size_t first, absl::string_view* key,
                 KeyParts* parts) {
+  if (BucketsOf(index) > 0 && !key->empty()) {
+    const std::optional<uint32_t> bucket = TakeBucket(key);
+    parts->exact = bucket.has_value();
+    if (!bucket) return false;
+    parts->values.push_back(absl::StrCat("bucket ", *bucket));
+  }
   storage::KeyReader reader(*key);
   for (size_t i = first; i < index.columns.size(); ++i) {
     if (reader.at_end() || index.columns[i].by_extent) return false;

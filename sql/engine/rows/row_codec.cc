@@ -11,6 +11,8 @@
 #include "runtime/base/check.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/buckets.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/column_coding.h"
 #include "sql/engine/rows/key_datum.h"
 #include "sql/engine/types/internal_error.h"
@@ -43,6 +45,7 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
     : table_(table),
       index_(index),
       prefix_(IndexPrefix(table.id, index.id)),
+      buckets_(BucketsOf(index)),
       places_(table.columns.size(), Place{.held = table.primary().id == index.id}) {
   const auto add = [this](const IndexColumn& column) {
     Place& place = places_[column.column];
@@ -55,6 +58,7 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
   };
   std::for_each(index.columns.begin(), index.columns.end(), add);
   unique_columns_ = key_.size();
+  if (buckets_ > 0) hashed_columns_ = key_.size();
   const Index& rows = table.primary();
   if (rows.id == index.id) {
     if (table.interleave_in) Interleave(catalog, 1);
@@ -86,10 +90,12 @@ void IndexCodec::Interleave(const Catalog& catalog, uint32_t depth) {
 
 // --- Keys ---
 
-Key IndexCodec::MakeKey(size_t count, Values values, Key&& begin) const {
-  begin.reserve(prefix_.size() + (kIntegerKeyBytes * count));
+Key IndexCodec::MakeKey(size_t count, Values values, Key&& begin, uint32_t bucket) const {
+  begin.reserve(prefix_.size() + (buckets_ > 0 ? kBucketBytes : 0) + (kIntegerKeyBytes * count));
   begin = prefix_;
+  if (buckets_ > 0) AppendBucket(bucket, &begin);
   storage::KeyBuilder key(std::move(begin));
+  size_t hashed_end = 0;
   auto mark = marks_.begin();
   for (size_t i = 0; i <= count; ++i) {
     for (; mark != marks_.end() && mark->columns == i; ++mark) {
@@ -105,8 +111,11 @@ Key IndexCodec::MakeKey(size_t count, Values values, Key&& begin) const {
     } else {
       AppendToKey(type, key_[i].order, value, &key);
     }
+    if (i + 1 == hashed_columns_) hashed_end = key.key().size();
   }
-  return key.Take();
+  Key made = key.Take();
+  if (hashed_end > 0) ChooseBucket(buckets_, prefix_.size(), hashed_end, &made);
+  return made;
 }
 
 size_t IndexCodec::ColumnsInKey(size_t given, Values values) const {
@@ -143,24 +152,25 @@ Key IndexCodec::UniqueKeyOf(absl::Span<const Datum> values) const {
 
 KeyRange IndexCodec::All() const { return storage::PrefixRange(prefix_); }
 
-KeyRange IndexCodec::WithPrefix(absl::Span<const Datum> prefix) const {
+KeyRange IndexCodec::WithPrefix(absl::Span<const Datum> prefix, uint32_t bucket) const {
+  if (buckets_ > 0 && prefix.empty()) return BucketRange(table_.id, index_.id, bucket);
   const auto value = [prefix](size_t i) -> const Datum& { return prefix[i]; };
   const size_t columns = ColumnsInKey(prefix.size(), value);
-  Key key = MakeKey(std::min(prefix.size(), columns), value);
+  Key key = MakeKey(std::min(prefix.size(), columns), value, {}, bucket);
   if (prefix.size() < columns) return storage::PrefixRange(key);
   Key end = storage::KeyAfter(key);
   return {std::move(key), std::move(end)};
 }
 
 KeyRange IndexCodec::Between(absl::Span<const Datum> prefix, const std::optional<Bound>& low,
-                             const std::optional<Bound>& high) const {
+                             const std::optional<Bound>& high, uint32_t bucket) const {
   if (prefix.size() >= key_.size()) {
     BrokenInvariant("a key range has more columns than its index");
     return All();
   }
   const KeyColumn& next = key_[prefix.size()];
-  KeyRange range = storage::NotNullRange(
-      MakeKey(prefix.size(), [prefix](size_t i) -> const Datum& { return prefix[i]; }));
+  const auto fixed = [prefix](size_t i) -> const Datum& { return prefix[i]; };
+  KeyRange range = storage::NotNullRange(MakeKey(prefix.size(), fixed, {}, bucket));
   const Key before = range.start.substr(0, range.start.size() - 1);
   // Returns the range of all entries with this value.
   const auto entries = [&](const Datum& value) {
@@ -286,7 +296,9 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
   if (!absl::StartsWith(key, prefix_)) {
     return absl::DataLossError(absl::StrCat("a key is not in table ", table_.name));
   }
-  storage::KeyReader reader(key.substr(prefix_.size()));
+  key.remove_prefix(prefix_.size());
+  if (buckets_ > 0 && !TakeBucket(&key)) return absl::DataLossError("a key lacks its bucket");
+  storage::KeyReader reader(key);
   auto mark = marks_.begin();
   for (size_t i = 0; i <= key_.size(); ++i) {
     for (; mark != marks_.end() && mark->columns == i; ++mark) {
@@ -367,8 +379,10 @@ RowDecoder::RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wante
   });
   // Integers have a fixed size, and the keys of interleaved rows are longer than their parent's.
   if (!needs_keys_ && codec_.marks_.empty() &&
-      std::ranges::all_of(codec_.key_, &IndexCodec::KeyColumn::is_integer))
-    plain_key_bytes_ = codec_.prefix_.size() + (kIntegerKeyBytes * codec_.unique_columns_);
+      std::ranges::all_of(codec_.key_, &IndexCodec::KeyColumn::is_integer)) {
+    plain_key_bytes_ = codec_.prefix_.size() + (codec_.buckets_ > 0 ? kBucketBytes : 0) +
+                       (kIntegerKeyBytes * codec_.unique_columns_);
+  }
 }
 
 void RowDecoder::Omit(absl::Span<const size_t> columns) {

@@ -9,6 +9,8 @@
 //
 //   [parent, index, parent's primary key, table, index, rest of the key]
 //
+// An index with buckets has a hash of its columns before them (bucket_keys.h).
+//
 // If the key encoding loses information (key_datum.h), the column is stored in the value too. An
 // entry can therefore change while its key stays the same.
 //
@@ -87,8 +89,9 @@ class IndexCodec {
   // The range of all entries. It may also hold those of other indexes, like the ranges below.
   storage::KeyRange All() const;
   // Returns the range of entries whose leading columns equal `prefix`. Null matches null. If at
-  // most one entry can match, the range contains only its key.
-  storage::KeyRange WithPrefix(absl::Span<const Datum> prefix) const;
+  // most one entry can match, the range contains only its key. If the entries lie in several
+  // buckets (BucketsToSearch()), the range has those of `bucket`, which is otherwise ignored.
+  storage::KeyRange WithPrefix(absl::Span<const Datum> prefix, uint32_t bucket = 0) const;
   // Between() narrows WithPrefix() to entries whose next column is between `low` and `high`. A
   // missing bound leaves that side open. Bounds are in index order, so the caller swaps them for a
   // descending column. Nulls are excluded, and a null bound gives an empty range.
@@ -97,7 +100,7 @@ class IndexCodec {
     bool inclusive = true;
   };
   storage::KeyRange Between(absl::Span<const Datum> prefix, const std::optional<Bound>& low,
-                            const std::optional<Bound>& high) const;
+                            const std::optional<Bound>& high, uint32_t bucket = 0) const;
   // Narrows WithPrefix() by the next column, which is sorted by extent. See OverlappingKeys().
   std::vector<storage::KeyRange> Overlapping(absl::Span<const Datum> prefix, const Type& type,
                                              const Datum& value) const;
@@ -127,8 +130,10 @@ class IndexCodec {
 
   // `depth` is as Index::interleave_depth.
   void Interleave(const Catalog& catalog, uint32_t depth);
-  // The key of the first `count` columns. It reuses the memory of `begin`.
-  storage::Key MakeKey(size_t count, Values values, storage::Key&& begin = {}) const;
+  // The key of the first `count` columns. It reuses the memory of `begin`. `bucket` counts only if
+  // those columns are too few to decide it.
+  storage::Key MakeKey(size_t count, Values values, storage::Key&& begin = {},
+                       uint32_t bucket = 0) const;
   // Returns the number of columns in a key that starts with the `given` values.
   size_t ColumnsInKey(size_t given, Values values) const;
   // Decodes the key columns that `slots` selects. Returns false if the key belongs to another
@@ -147,6 +152,8 @@ class IndexCodec {
   absl::InlinedVector<KeyColumn, 4> key_;
   // The number of columns in the key of a unique index, when none of them is null.
   size_t unique_columns_ = 0;
+  uint32_t buckets_ = 0;
+  size_t hashed_columns_ = 0;  // The number of columns that decide the bucket. 0 without buckets.
   std::vector<Mark> marks_;
   absl::InlinedVector<Place, 24> places_;  // One for each table column.
   // For a secondary index, the codec of the primary index that it points to.

@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/key_datum.h"
 #include "storage/key_encoding.h"
 
@@ -25,7 +26,7 @@ storage::Key FamilyStart(const Catalog& catalog, const storage::Key& key) {
   if (table == nullptr || table->indexes.empty()) return key;  // A sequence has no index.
   const storage::Key prefix = IndexPrefix(table->id, table->primary().id);
   if (!absl::StartsWith(key, prefix)) return key;
-  storage::KeyReader reader(absl::string_view(key).substr(prefix.size()));
+  storage::KeyReader reader(absl::ClippedSubstr(key, StartOfColumns(*table, table->primary())));
   for (const IndexColumn& column : table->primary().columns) {
     // An incomplete primary key sorts before a row, so it lies between families.
     if (!TakeFromKey(table->columns[column.column].type, column.order, &reader).ok()) return key;

@@ -10,6 +10,7 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/records/catalog_records.h"
 #include "sql/engine/expression/terms/inverted_index.h"
+#include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/key_datum.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
@@ -71,7 +72,8 @@ absl::StatusOr<const RowTranslator::Part*> RowTranslator::TranslateKey(size_t st
       return owner != nullptr ? &part : nullptr;
     }
     if (!part.primary) return &part;
-    storage::KeyReader reader(absl::ClippedSubstr(*key, start + prefix.size()));
+    storage::KeyReader reader(
+        absl::ClippedSubstr(*key, start + StartOfColumns(*part.table, part.table->primary())));
     const std::vector<IndexColumn>& columns = part.table->primary().columns;
     for (; column < columns.size(); ++column) {
       const Type& type = part.table->columns[columns[column].column].type;

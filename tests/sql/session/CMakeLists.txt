@@ -9,6 +9,7 @@ add_isochron_test(
     ../exec/work_meter.cc
     admission_test.cc
     advisory_queue_test.cc
+    buckets_test.cc
     builtins_test.cc
     catalog_session.cc
     change_cost_test.cc

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/objects/centroid_tree.h"
 
 namespace sql {
@@ -55,6 +56,8 @@ absl::Status DecodeIndexLists(const isochron::sql::Index& in, Index* index) {
   }
   for (const isochron::sql::IndexParameter& parameter : in.parameters())
     index->parameters.emplace_back(parameter.name(), parameter.value());
+  if (const uint32_t buckets = BucketsOf(*index); buckets > kBucketsMax)
+    return absl::DataLossError("an index has too many buckets");
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "sql/engine/catalog/builtins/former_results.h"
 #include "sql/engine/catalog/catalog.pb.h"
 #include "sql/engine/catalog/features.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/object_kinds.h"
 #include "sql/engine/catalog/rights/cluster_privileges.h"
 
@@ -167,6 +168,11 @@ void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* ne
   if (setting.name() == kFormerResultsSetting) need->Add(runtime::feature::kCorrectedResults);
 }
 
+// Release 0.3.0 reads the parameters of an index, but would not put its buckets into the keys.
+void AddNeedOfBuckets(const isochron::sql::IndexParameter& parameter, LevelNeed* need) {
+  if (parameter.name() == kBucketsParameter) need->Add(Level::k4, "an index with buckets");
+}
+
 // Returns null if no release knows the field with this value.
 const KnownFields* FindKnown(const FieldDescriptor& field, uint32_t value) {
   const auto* const found = std::ranges::find_if(kKnownFields, [&](const KnownFields& known) {
@@ -181,6 +187,8 @@ std::string NameOfField(const FieldDescriptor& field) {
 }
 
 void AddNeedOfFields(const google::protobuf::Message& message, LevelNeed* need) {
+  if (message.GetDescriptor() == isochron::sql::IndexParameter::descriptor())
+    AddNeedOfBuckets(static_cast<const isochron::sql::IndexParameter&>(message), need);
   const google::protobuf::Reflection& reflection = *message.GetReflection();
   std::vector<const FieldDescriptor*> fields;
   reflection.ListFields(message, &fields);

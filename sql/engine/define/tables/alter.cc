@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "runtime/base/status_macros.h"
@@ -18,6 +19,7 @@
 #include "sql/engine/define/owners.h"
 #include "sql/engine/define/placements/placements.h"
 #include "sql/engine/define/tables/alter_descendants.h"
+#include "sql/engine/define/tables/bucketing.h"
 #include "sql/engine/define/tables/constraints.h"
 #include "sql/engine/define/tables/index_methods.h"
 #include "sql/engine/define/tables/indexes.h"
@@ -176,7 +178,9 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
     if (hint != nullptr) RETURN_IF_ERROR(RefuseFixedParameters(hint->parameters));
     if (set != nullptr) {
       RETURN_IF_ERROR(RefuseFixedParameters(set->storage));
-      RETURN_IF_ERROR(SetIndexParameters(set->storage, &index));
+      std::vector<syntax::StorageParameter> storage = set->storage;
+      RETURN_IF_ERROR(AlterBuckets(&storage, /*resets=*/false, &index, table, editor));
+      RETURN_IF_ERROR(SetIndexParameters(storage, &index));
       RETURN_IF_ERROR(PlaceIndex(set->storage, &index == &table->primary(), &index, editor));
     } else if (hint != nullptr && hint->kind == AlterTable::Hint::Kind::kStatistics) {
       RETURN_IF_ERROR(SetIndexStatistics(*hint, index, table, editor));
@@ -184,7 +188,9 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
                                    hint->kind != AlterTable::Hint::Kind::kNothing)) {
       return NotSupported("this form of ALTER INDEX");
     } else {
-      for (const auto& parameter : hint->parameters) ResetIndexParameter(parameter.name, &index);
+      std::vector<syntax::StorageParameter> storage = hint->parameters;
+      RETURN_IF_ERROR(AlterBuckets(&storage, /*resets=*/true, &index, table, editor));
+      for (const auto& parameter : storage) ResetIndexParameter(parameter.name, &index);
       if (!ResetsPlacement(hint->parameters)) continue;
       RETURN_IF_ERROR(RequireRightToPlace(*editor));
       index.placement.clear();

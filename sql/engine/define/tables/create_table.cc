@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/layout/across_partitions.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/objects/comments.h"
 #include "sql/engine/define/collations.h"
 #include "sql/engine/define/columns.h"
@@ -18,6 +19,7 @@
 #include "sql/engine/define/placements/placements.h"
 #include "sql/engine/define/placements/storage_parameters.h"
 #include "sql/engine/define/tables/audited_tables.h"
+#include "sql/engine/define/tables/bucketing.h"
 #include "sql/engine/define/tables/constraints.h"
 #include "sql/engine/define/tables/expiry.h"
 #include "sql/engine/define/tables/indexes.h"
@@ -109,6 +111,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
   if (!options.split_at.empty() && !HasPrimaryKey(*table)) {
     return Error(sqlstate::kInvalidTableDefinition, "only a table with a primary key can be split");
   }
+  if (!options.split_at.empty()) RETURN_IF_ERROR(RefuseRowsInBuckets(*table, "split_at"));
   if (table->interleave_in) RETURN_IF_ERROR(FinishInterleaved(options, table, editor));
   RETURN_IF_ERROR(SetLocalReads(written.storage, table, editor));
   RETURN_IF_ERROR(SetAudit(written.storage, table, editor));
@@ -239,9 +242,11 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
 
 // As in PostgreSQL, an unnamed UNIQUE that repeats an earlier key gets no index of its own.
 bool RepeatsKey(const Constraint& written, const Table& table) {
+  const auto shapes_index = [](const syntax::StorageParameter& parameter) {
+    return parameter.name == kAcrossPartitions || parameter.name == kBucketsParameter;
+  };
   if (written.kind != Constraint::Kind::kUnique || !written.name.empty() ||
-      !written.include.empty() ||
-      std::ranges::count(written.storage, kAcrossPartitions, &syntax::StorageParameter::name) > 0) {
+      !written.include.empty() || std::ranges::any_of(written.storage, shapes_index)) {
     return false;
   }
   const auto name_of = [&table](const IndexColumn& key) { return table.columns[key.column].name; };

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/layout/across_partitions.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/define/collations.h"
 #include "sql/engine/define/columns.h"
 #include "sql/engine/define/commands.h"
@@ -17,6 +18,7 @@
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/placements/placements.h"
+#include "sql/engine/define/tables/bucketing.h"
 #include "sql/engine/define/tables/index_methods.h"
 #include "sql/engine/define/tables/inherited_parts.h"
 #include "sql/engine/define/tables/interleaving.h"
@@ -92,6 +94,7 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
                  " columns in an index");
   }
   RETURN_IF_ERROR(CheckMethodAllows(index));
+  RETURN_IF_ERROR(CheckBucketsSuit(index));
   RETURN_IF_ERROR(ChooseClasses(*editor, *table, &index));
   // A new table gets the partitions of its interleaving parent last, and its keys are checked then.
   const bool follows_later = table->interleave_in && !table->partition && !table->partitioning &&
@@ -184,6 +187,7 @@ absl::Status TakeAcrossPartitions(std::vector<syntax::StorageParameter>* storage
 absl::Status ReadIndexStorage(const Editor& editor, std::vector<syntax::StorageParameter> storage,
                               const Table& table, Index* index) {
   RETURN_IF_ERROR(TakeAcrossPartitions(&storage, index));
+  RETURN_IF_ERROR(TakeBuckets(editor, &storage, index));
   const auto ancestor =
       std::ranges::find(storage, "interleave_in", &syntax::StorageParameter::name);
   if (ancestor != storage.end()) {
@@ -333,6 +337,7 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
                                     : TakeIndexForKey(written.using_index, table));
   std::vector<syntax::StorageParameter> storage = written.storage;
   RETURN_IF_ERROR(TakeAcrossPartitions(&storage, &index));
+  RETURN_IF_ERROR(TakeBuckets(*editor, &storage, &index));
   RETURN_IF_ERROR(primary ? CheckIndexHints(storage, IndexMethod::kBtree)
                           : ReadIndexStorage(*editor, storage, *table, &index));
   if (!written.name.empty()) index.name = written.name;
@@ -388,8 +393,10 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.centroids = nullptr;
   copy.invalid = false;
   copy.across_partitions = index.across_partitions && table->partitioning.has_value();
-  // The copy of LIKE is not interleaved.
-  if (!table->partition || table->partition->parent != source.id) copy.interleave_depth = 0;
+  if (!table->partition || table->partition->parent != source.id) {
+    copy.interleave_depth = 0;  // The copy of LIKE is not interleaved.
+    if (BucketsOf(index) > 0) RETURN_IF_ERROR(RequireRightToPlace(*editor));
+  }
   ASSIGN_OR_RETURN(copy.predicate, UnresolvedCopy(*editor, source, index.predicate));
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &copy));
   for (IndexColumn& key : copy.columns) {
@@ -420,7 +427,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {
     if (hint.name == "interleave_in" || hint.name == kPlacementParameter ||
-        hint.name == kAcrossPartitions || hint.name == "lists")
+        hint.name == kAcrossPartitions || hint.name == kBucketsParameter || hint.name == "lists")
       continue;
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }

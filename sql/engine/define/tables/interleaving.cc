@@ -9,6 +9,7 @@
 #include "sql/engine/catalog/layout/partition_map.h"
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/names.h"
+#include "sql/engine/define/tables/bucketing.h"
 #include "sql/engine/define/tables/constraints.h"
 #include "sql/engine/define/tables/indexes.h"
 #include "sql/engine/define/tables/inherited_parts.h"
@@ -76,6 +77,7 @@ absl::Status FollowPartitions(const Table& parent, Table* table, Editor* editor)
 
 // Creates the partition of `table` that is interleaved in `followed`.
 absl::StatusOr<Table*> CreateFollower(const Table& table, const Table& followed, Editor* editor) {
+  RETURN_IF_ERROR(RefuseRowsInBuckets(followed, "interleave_in"));
   const std::string name = NameOfFollower(*editor, table, followed);
   RETURN_IF_ERROR(CheckTypeNameFree(*editor, table.schema, name));
   ASSIGN_OR_RETURN(Table* const partition,
@@ -199,6 +201,8 @@ absl::Status InterleaveTable(const Editor& editor, const std::string& parent_nam
         what, *parent,
         "Its primary key has to begin with columns of the same types as the other's.");
   }
+  RETURN_IF_ERROR(RefuseRowsInBuckets(*table, "interleave_in"));
+  RETURN_IF_ERROR(RefuseRowsInBuckets(*parent, "interleave_in"));
   table->interleave_in = parent->id;
   return absl::OkStatus();
 }

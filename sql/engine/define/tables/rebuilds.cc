@@ -182,6 +182,11 @@ absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor) {
   return absl::OkStatus();
 }
 
+void RebuildIndex(TableId table, const std::string& index, Editor* editor) {
+  const Table& original = *editor->original().FindTable(table);
+  Rebuilds(editor).Rebuild(original, *original.FindIndex(index));
+}
+
 void RecordLibraries(Editor* editor) {
   const bool records = editor->context().Allows(runtime::feature::kKeyLibraries);
   for (Table* const table : editor->Changed()) {

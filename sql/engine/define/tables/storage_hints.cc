@@ -177,6 +177,15 @@ absl::StatusOr<bool> ReadBooleanParameter(const syntax::StorageParameter& parame
   return on.boolean();
 }
 
+absl::StatusOr<uint32_t> ReadIntegerParameter(const syntax::StorageParameter& parameter,
+                                              uint32_t min, uint32_t max) {
+  const Hint hint{parameter.name, HintKind::kInteger, static_cast<double>(min),
+                  static_cast<double>(max)};
+  RETURN_IF_ERROR(CheckHint(&hint, parameter));
+  double value = 0;
+  return absl::SimpleAtod(parameter.value, &value) ? static_cast<uint32_t>(std::rint(value)) : min;
+}
+
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter) {
   const Hint* hint = FindHint(kTableHints, parameter.name);
   if (hint == nullptr) hint = FindHint(kVacuumHints, absl::StripPrefix(parameter.name, "toast."));

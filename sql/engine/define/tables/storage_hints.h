@@ -3,6 +3,7 @@
 #ifndef SQL_ENGINE_DEFINE_TABLES_STORAGE_HINTS_H_
 #define SQL_ENGINE_DEFINE_TABLES_STORAGE_HINTS_H_
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -16,6 +17,9 @@ namespace sql {
 
 // Reads one of Isochron's own parameters. Fails with 22023 unless its value is a boolean.
 absl::StatusOr<bool> ReadBooleanParameter(const syntax::StorageParameter& parameter);
+// The same for an integer within these limits.
+absl::StatusOr<uint32_t> ReadIntegerParameter(const syntax::StorageParameter& parameter,
+                                              uint32_t min, uint32_t max);
 // Fails with 22023 if the parameter is unknown or its value is invalid.
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
 absl::Status CheckColumnHint(const syntax::StorageParameter& parameter);

@@ -8,6 +8,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/exec/read_ahead.h"
 #include "sql/engine/exec/scan/batch_pass.h"
+#include "sql/engine/exec/scan/bucket_merge.h"
 #include "sql/engine/exec/scan/scan_program.h"
 #include "sql/engine/exec/spill/kept_buffer.h"
 #include "sql/engine/exec/step.h"
@@ -144,12 +145,21 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   co_return found;
 }
 
+absl::Status IndexReader::BeginScanning() {
+  if (std::exchange(run_.has_scanned, true) || !plan_.filter_at_shards) return absl::OkStatus();
+  return Guarded([&] { run_.filter_at_shards = ScanProgram::Make(plan_, context_); });
+}
+
+uint64_t IndexReader::CountPage(txn::ScanPage* page) const {
+  if (run_.filter_at_shards != nullptr) return TakeTallies(&page->rows, context_.running);
+  CountFigure(context_, &StepFigures::read, page->rows.size());
+  return page->rows.size();
+}
+
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* unread,
                                                            size_t ranges_max, size_t rows_max,
                                                            bool backward) {
-  if (!std::exchange(run_.has_scanned, true) && plan_.filter_at_shards)
-    CO_RETURN_IF_ERROR(
-        Guarded([&] { run_.filter_at_shards = ScanProgram::Make(plan_, context_); }));
+  CO_RETURN_IF_ERROR(BeginScanning());
   std::vector<txn::ScanQuery> queries = unread->NextQueries(ranges_max, rows_max, backward);
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(
@@ -160,10 +170,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
   uint64_t entries = 0;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
-    if (run_.filter_at_shards == nullptr)
-      CountFigure(context_, &StepFigures::read, part.rows.size());
-    entries += run_.filter_at_shards == nullptr ? part.rows.size()
-                                                : TakeTallies(&part.rows, context_.running);
+    entries += CountPage(&part);
     unread->Advance(&part);
     if (!omits_keys_) found.keys.reserve(found.keys.size() + part.rows.size());
     found.rows.reserve(found.rows.size() + part.rows.size());
@@ -174,6 +181,38 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
   CountEntries(context_.links.usage, counted_, entries);
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
   co_return found;
+}
+
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(BucketMerge* merge, size_t rows_max) {
+  if (merge->must_read()) CO_RETURN_IF_ERROR(co_await ReadBuckets(merge, rows_max));
+  Found found;
+  std::vector<txn::Key> row_keys;
+  for (txn::ScannedRow& entry : merge->Take(rows_max)) {
+    CO_RETURN_IF_ERROR(Add(&entry.key, &entry.value, &found, &row_keys));
+  }
+  if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
+  co_return found;
+}
+
+Task<absl::Status> IndexReader::ReadBuckets(BucketMerge* merge, size_t rows_max) {
+  CO_RETURN_IF_ERROR(BeginScanning());
+  std::vector<txn::ScanQuery> queries = merge->NextQueries(rows_max);
+  const txn::ColumnMask columns = ColumnsLockedBy(plan_, *plan_.index, context_);
+  // FOR UPDATE with a LIMIT must leave the first rows of the other buckets free.
+  if (rows_max < kBatchRows && plan_.lock != RowLock::kPlain && plan_.lock != RowLock::kNone) {
+    const ReadAhead::Source unlocked{plan_.table, plan_.index, RowLock::kNone};
+    CO_ASSIGN_OR_RETURN(
+        const std::vector<txn::ScanPage> seen,
+        co_await ReadAhead::ScanEach(&context_, unlocked, std::move(queries), nullptr, columns));
+    queries = merge->Narrow(seen, rows_max);
+  }
+  const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
+                      co_await ReadAhead::ScanEach(&context_, source, std::move(queries),
+                                                   run_.filter_at_shards, columns));
+  for (txn::ScanPage& page : pages) CountEntries(context_.links.usage, counted_, CountPage(&page));
+  merge->Add(std::move(pages));
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {

@@ -22,6 +22,8 @@
 
 namespace sql {
 
+class BucketMerge;  // Defined in bucket_merge.h.
+
 // Returns the columns that a scan locks in the entries of `index` (TX-COLUMNS). A plain read locks
 // those that it decodes, so no other part of a row can reach the statement.
 txn::ColumnMask ColumnsLockedBy(const ScanPlan& plan, const Index& index,
@@ -59,6 +61,8 @@ class IndexReader {
   // advances their position.
   runtime::Task<absl::StatusOr<Found>> Scan(txn::UnreadRanges* unread, size_t ranges_max,
                                             size_t rows_max, bool backward = false);
+  // Takes at most `rows_max` entries from the merge, after one read of its ranges if it needs that.
+  runtime::Task<absl::StatusOr<Found>> Scan(BucketMerge* merge, size_t rows_max);
 
   // Keys and small entries can lead to large rows, so Get() and Scan() stop at about kBatchBytes.
   // More() gives the next part. All parts must be taken before another read begins.
@@ -69,6 +73,10 @@ class IndexReader {
   void Rewind();
 
  private:
+  absl::Status BeginScanning();
+  runtime::Task<absl::Status> ReadBuckets(BucketMerge* merge, size_t rows_max);
+  // Returns the number of entries that were read for the page, and removes its tallies.
+  uint64_t CountPage(txn::ScanPage* page) const;
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
   // to `row_keys`. `key` is null if the entry is known to be one of the index, and none needs it.
   // It may move from `key` and `value`.

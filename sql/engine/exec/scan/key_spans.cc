@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/layout/buckets.h"
 
 namespace sql {
 namespace {
@@ -31,7 +32,11 @@ absl::StatusOr<std::optional<IndexCodec::Bound>> TightestBound(
 }  // namespace
 
 KeySpans::KeySpans(const ScanPlan* plan, const IndexCodec* codec)
-    : table_(*plan->table), index_(*plan->index), spans_(plan->spans), codec_(*codec) {
+    : table_(*plan->table),
+      index_(*plan->index),
+      spans_(plan->spans),
+      codec_(*codec),
+      merges_buckets_(plan->merges_buckets) {
   points_ = !spans_.empty();
   for (const KeySpan& span : spans_) points_ = points_ && IsPoint(span);
 }
@@ -97,12 +102,20 @@ void KeySpans::AddWholeKey(const Datum& key, std::vector<txn::Key>* keys) const 
 }
 
 absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const {
-  if (spans_.empty()) ranges->push_back(codec_.All());
+  if (spans_.empty() && merges_buckets_) {
+    for (uint32_t bucket = 0; bucket < BucketsOf(index_); ++bucket)
+      ranges->push_back(codec_.WithPrefix({}, bucket));
+  } else if (spans_.empty()) {
+    ranges->push_back(codec_.All());
+  }
   for (const KeySpan& span : spans_) {
     Prefixes prefixes;
     RETURN_IF_ERROR(EvaluatePrefixes(span, in, &prefixes));
+    const uint32_t buckets = BucketsToSearch(index_, span.prefix.size());
     if (span.low.empty() && span.high.empty() && !span.not_null) {
-      for (const Prefix& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix));
+      for (uint32_t bucket = 0; bucket < buckets; ++bucket) {
+        for (const Prefix& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix, bucket));
+      }
       continue;
     }
     const Type& type = table_.columns[index_.columns[span.prefix.size()].column].type;
@@ -114,9 +127,11 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
       continue;
     }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);
-    for (const Prefix& prefix : prefixes) {
-      txn::KeyRange range = codec_.Between(prefix, low, high);
-      if (!range.empty()) ranges->push_back(std::move(range));
+    for (uint32_t bucket = 0; bucket < buckets; ++bucket) {
+      for (const Prefix& prefix : prefixes) {
+        txn::KeyRange range = codec_.Between(prefix, low, high, bucket);
+        if (!range.empty()) ranges->push_back(std::move(range));
+      }
     }
   }
   return absl::OkStatus();

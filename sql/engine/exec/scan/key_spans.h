@@ -1,7 +1,7 @@
 // KeySpans: converts the spans of a scan to keys of the store.
 //
 // A span that fixes all columns of the primary key or of a unique index becomes a single key. Other
-// spans become key ranges.
+// spans become key ranges, one in each bucket that may have their entries.
 #ifndef SQL_ENGINE_EXEC_SCAN_KEY_SPANS_H_
 #define SQL_ENGINE_EXEC_SCAN_KEY_SPANS_H_
 
@@ -48,6 +48,7 @@ class KeySpans {
   const Index& index_;
   const std::vector<KeySpan>& spans_;
   const IndexCodec& codec_;
+  const bool merges_buckets_;
   bool points_ = false;
 };
 

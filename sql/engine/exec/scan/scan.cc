@@ -7,6 +7,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/exec/kept_rows.h"
 #include "sql/engine/exec/read_ahead.h"
+#include "sql/engine/exec/scan/bucket_merge.h"
 #include "sql/engine/exec/scan/index_reader.h"
 #include "sql/engine/exec/scan/inverted_scan.h"
 #include "sql/engine/exec/scan/long_scan.h"
@@ -71,8 +72,8 @@ class ScanCursor final : public Cursor {
            run_.long_scan->by_column();
   }
   bool ended() const override {
-    const bool has_more =
-        reader_.has_more() || run_.next_point < points_.size() || !run_.ranges.done();
+    const bool has_more = reader_.has_more() || run_.next_point < points_.size() ||
+                          !run_.ranges.done() || (run_.merge != nullptr && !run_.merge->done());
     return run_.begun && (run_.left == 0 || !has_more);
   }
   bool TakeHints(const CursorHints& hints) override {
@@ -138,7 +139,8 @@ class ScanCursor final : public Cursor {
   struct RunState {
     bool begun = false;
     uint64_t left = std::numeric_limits<uint64_t>::max();
-    txn::UnreadRanges ranges;  // In scan order. A scan has either these or `points_`.
+    txn::UnreadRanges ranges;            // In scan order. A scan has either these or `points_`.
+    std::unique_ptr<BucketMerge> merge;  // If set, it has the ranges instead.
     size_t next_point = 0;
     size_t range = 0;  // The range of the last page.
     size_t page_rows = kBatchRows;
@@ -173,6 +175,7 @@ absl::Status ScanCursor::Begin() {
     if (points_.size() > 1) {
       std::sort(points_.begin(), points_.end());
       points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
+      if (plan_.merges_buckets) SortAcrossBuckets(plan_, &points_);
       if (plan_.backward) std::reverse(points_.begin(), points_.end());
     }
     CountScans(context_.links.usage, plan_, points_.size());
@@ -180,12 +183,16 @@ absl::Status ScanCursor::Begin() {
   }
   RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges));
   KeepToBatch(&ranges);
+  if (ranges.size() > 1) Unite(&ranges);
+  CountScans(context_.links.usage, plan_, ranges.size());
+  if (ranges.size() > 1 && plan_.merges_buckets) {
+    run_.merge = std::make_unique<BucketMerge>(plan_, std::move(ranges));
+    return absl::OkStatus();
+  }
   if (ranges.size() > 1) {
-    Unite(&ranges);
     if (plan_.backward) std::reverse(ranges.begin(), ranges.end());
     PrepareReadAhead();
   }
-  CountScans(context_.links.usage, plan_, ranges.size());
   run_.ranges = txn::UnreadRanges(std::move(ranges));
   return absl::OkStatus();
 }
@@ -229,8 +236,9 @@ std::vector<txn::Key> ScanCursor::TakePoints() {
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
-  CO_ASSIGN_OR_RETURN(IndexReader::Found found,
-                      co_await reader_.Scan(&run_.ranges, 1, run_.page_rows, plan_.backward));
+  auto read = run_.merge != nullptr ? reader_.Scan(run_.merge.get(), run_.page_rows)
+                                    : reader_.Scan(&run_.ranges, 1, run_.page_rows, plan_.backward);
+  CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await std::move(read));
   const bool range_goes_on = run_.ranges.first() == run_.range;
   run_.is_long = run_.page_rows == kBatchRows && range_goes_on && MayReadAhead();
   // If most rows pass the filter, twice the missing rows will probably reach the limit.
@@ -244,6 +252,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
 }
 
 bool ScanCursor::MayReadAhead() const {
+  if (run_.merge != nullptr) return false;
   const bool ends_soon = plan_.filter == nullptr && run_.left < 8 * kBatchRows;
   return reader_.covers() && !ends_soon && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
 }

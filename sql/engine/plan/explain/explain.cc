@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/expression/functions/objects/object_text.h"
 #include "sql/engine/plan/optimize/partition_scan.h"
 #include "sql/engine/plan/system_view.h"
@@ -449,6 +450,16 @@ class Explainer {
     }
   }
 
+  static std::string BucketsRead(const ScanPlan& plan) {
+    const auto is_in_one = [&plan](const KeySpan& span) {
+      return span.whole_key || BucketsToSearch(*plan.index, span.prefix.size()) == 1;
+    };
+    const uint32_t buckets = BucketsOf(*plan.index);
+    if (!plan.spans.empty() && std::ranges::all_of(plan.spans, is_in_one))
+      return absl::StrCat("1 of ", buckets, " for each key");
+    return absl::StrCat("all ", buckets, plan.merges_buckets ? ", merged" : "");
+  }
+
   void AddScan(const ScanPlan& plan) {
     if (plan.partitions != nullptr) return AddPartitions(plan);
     const bool all = plan.spans.empty() && plan.index == &plan.table->primary();
@@ -470,6 +481,7 @@ class Explainer {
     if (plan.nearest != nullptr) Detail("Nearest By", plan.nearest->distance->name);
     if (!spans.empty() && plan.nearest == nullptr)
       step_->details.push_back({"Index Cond", std::move(spans)});
+    if (BucketsOf(*plan.index) > 0) Detail("Index Buckets", BucketsRead(plan));
     if (plan.filter != nullptr) {
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter",
              Text(plan.filter, ColumnStyle::kBare));

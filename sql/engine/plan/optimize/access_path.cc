@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/plan/conditions/implied_bounds.h"
 #include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
@@ -328,19 +329,7 @@ class PathChooser {
         index.unique && match.prefix == index.columns.size() &&
         std::ranges::all_of(match.spans, [](const KeySpan& span) { return span.nulls.empty(); });
     path.covering = Covers(index);
-    path.ordering = OrderingOf(index, match);
-    std::vector<OrderColumn> order = request_.order;
-    if (!order.empty() && !path.ordering.Satisfies(order)) {
-      Ordering turned = path.ordering;
-      for (OrderColumn& column : turned.columns) {
-        column.order.descending = !column.order.descending;
-        column.order.nulls_first = !column.order.nulls_first;
-      }
-      if (turned.Satisfies(order)) {
-        path.backward = true;
-        path.ordering = std::move(turned);
-      }
-    }
+    ChooseOrder(match, &path);
 
     const double entries = path.unique
                                ? match.points
@@ -349,13 +338,14 @@ class PathChooser {
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
     // A whole key names one leaf, and each leaf has a primary index.
     const bool whole_key = !match.spans.empty() && match.spans.front().whole_key;
-    path.cost = kLookupCost * match.points * (whole_key ? 1 : PartitionsSearched()) +
+    const double places = PartitionsSearched() * BucketsToSearch(index, match.prefix);
+    path.cost = kLookupCost * match.points * (whole_key ? 1 : places) +
                 entries * (path.covering ? 1 : kLookupCost);
     if (!whole_key && (match.prefix > 0 || match.range))
       path.cost += estimator_.RowsOutside(request_.table, index);
     if (match.prefix == 0 && !match.range && entries < kTableRowsMin && !index.partial())
       path.cost += kTableRowsMin - entries;
-    const bool sorted = order.empty() || path.ordering.Satisfies(order);
+    const bool sorted = path.ordering.Satisfies(request_.order);
     if (!sorted) {
       path.cost += kKeepCost * path.rows;
     } else if (request_.rows_wanted < path.rows &&
@@ -370,6 +360,26 @@ class PathChooser {
     }
     if (match.prefix > 0 || match.range) path.spans = std::move(match.spans);
     return path;
+  }
+
+  // Sets the ordering and the direction of a path.
+  void ChooseOrder(const IndexMatch& match, AccessPath* path) const {
+    const std::vector<OrderColumn>& order = request_.order;
+    path->ordering = OrderingOf(*path->index, match);
+    if (!path->ordering.Satisfies(order)) {
+      Ordering turned = path->ordering;
+      for (OrderColumn& column : turned.columns) {
+        column.order.descending = !column.order.descending;
+        column.order.nulls_first = !column.order.nulls_first;
+      }
+      path->backward = turned.Satisfies(order);
+      if (path->backward) path->ordering = std::move(turned);
+    }
+    if (BucketsToSearch(*path->index, match.single) == 1) return;
+    // Buckets are merged only for an order that is asked for.
+    Ordering unmerged{.constants = path->ordering.constants};
+    if (unmerged.Satisfies(order) || !path->ordering.Satisfies(order))
+      path->ordering = std::move(unmerged);
   }
 
   // Estimates in how many partitions each span is looked up.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/plan/bind/same_subquery.h"
 #include "sql/engine/plan/conditions/conditions.h"
 #include "sql/engine/plan/estimates/estimates.h"
@@ -21,6 +22,13 @@ namespace {
 std::string RangeOfScan(const Binding& binding, const logical::Scan& scan) {
   if (scan.table.table->columns.empty()) return {};
   return std::string(binding.Info(scan.table.first).range);
+}
+
+// NOWAIT must see the rows of all buckets before it waits for a gap in one of them.
+bool MergesBuckets(const AccessPath& path, RowLock lock) {
+  const bool waits = lock != RowLock::kSharedNoWait && lock != RowLock::kExclusiveNoWait &&
+                     lock != RowLock::kDeleteNoWait;
+  return BucketsOf(*path.index) > 0 && (!path.ordering.columns.empty() || !waits);
 }
 
 // Removes and returns the first conditions, as long as they call a routine and read none of `own`.
@@ -75,7 +83,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
                 .backward = path.backward,
                 .lock = scan.lock,
                 .range = RangeOfScan(binding_, scan),
-                .nearest = SearchOf(path.ordering.columns)};
+                .nearest = SearchOf(path.ordering.columns),
+                .merges_buckets = MergesBuckets(path, scan.lock)};
   plan.columns.reserve(layout.size());
   for (const Attribute attribute : layout) plan.columns.push_back(attribute - scan.table.first);
   plan.spans.reserve(path.spans.size());

@@ -173,6 +173,9 @@ struct ScanPlan {
   // Set for a search by distance. Unless the index is one of vectors, the scan puts the value of
   // each of its rounds into the only span (sql/engine/exec/scan/widening_scan.h).
   NearestSearchPtr nearest = {};
+  // An index with buckets is read in the order of its columns only if this is set. Otherwise the
+  // buckets come one after the other.
+  bool merges_buckets = false;
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second
