@@ -87,6 +87,20 @@ class Buckets(unittest.TestCase):
             self.assertEqual("{buckets=3}\n{buckets=6}\n",
                              self.client("psql", database, "-XAtqc", options))
 
+    def test_a_dropped_child_does_not_return_into_buckets(self):
+        self.start(1)
+        for text in (
+            "CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1)",
+            "CREATE TABLE child (id int PRIMARY KEY) WITH (interleave_in = 'parent')",
+            "INSERT INTO child VALUES (1)",
+            "DROP TABLE child",
+            "ALTER INDEX parent_pkey SET (buckets = 2)",
+        ):
+            self.node.sql(text)
+        with self.assertRaisesRegex(RuntimeError, 'the primary key of "parent" has buckets'):
+            self.node.sql("SELECT isochron.recover_table('child')")
+        self.assertEqual(["1"], self.node.sql("TABLE parent"))
+
 
 if __name__ == "__main__":
     unittest.main()

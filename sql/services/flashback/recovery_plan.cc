@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/layout/inheritance.h"
 #include "sql/engine/catalog/object_kinds.h"
 #include "sql/engine/catalog/objects/comments.h"
@@ -45,8 +46,11 @@ bool CanStillReference(const ForeignKey& key, const Table& old, const Table* pre
 }
 
 // A dropped table that was interleaved in a partitioned table needs a partition for each of its.
+// No table can lie among rows that have got buckets since.
 absl::Status CheckStillFollows(const Catalog& then, const Catalog& now, const Table& old) {
   const Table* const parent = old.interleave_in ? now.FindTable(*old.interleave_in) : nullptr;
+  if (parent != nullptr && BucketsOf(parent->primary()) > 0)
+    return NotInPlace(old, absl::StrCat("the primary key of \"", parent->name, "\" has buckets"));
   if (parent == nullptr ||
       std::ranges::equal(then.PartitionsOf(*then.FindTable(parent->id)), now.PartitionsOf(*parent),
                          {}, &Table::id, &Table::id)) {
