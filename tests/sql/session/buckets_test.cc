@@ -52,16 +52,16 @@ constexpr const char* kTwinQueries[] = {
     "SELECT a, b FROM @ WHERE f = # ORDER BY a <>, b <>",
     "SELECT x.a, x.b, y.b FROM @ x JOIN @ y USING (a) WHERE a > # ORDER BY 1, 2, 3 LIMIT 2~",
     "SELECT x.e, y.e FROM @ x JOIN @ y ON y.e = x.a WHERE x.e > # ORDER BY x.e <> LIMIT 1~",
-    "SELECT k FROM generate_series(#, 1100, 40) k WHERE EXISTS (SELECT FROM @ WHERE a = k) "
-    "ORDER BY k",
-    "SELECT k, s.* FROM generate_series(#, 999, 90) k, LATERAL (SELECT a, b FROM @ WHERE a > k "
-    "ORDER BY a <>, b <> LIMIT 2) s ORDER BY 1, 2, 3",
+    ("SELECT k FROM generate_series(#, 1100, 40) k WHERE EXISTS (SELECT FROM @ WHERE a = k) "
+     "ORDER BY k"),
+    ("SELECT k, s.* FROM generate_series(#, 999, 90) k, LATERAL (SELECT a, b FROM @ WHERE a > k "
+     "ORDER BY a <>, b <> LIMIT 2) s ORDER BY 1, 2, 3"),
     "SELECT * FROM @ WHERE a > # AND f % 3 = 0 ORDER BY a <>, b <> LIMIT ~ FOR UPDATE",
     "SELECT * FROM @ WHERE e < # ORDER BY e <> LIMIT ~ FOR SHARE NOWAIT",
     "SELECT * FROM @ ORDER BY a <>, b <> LIMIT ~ FOR UPDATE SKIP LOCKED",
     "INSERT INTO @ VALUES (#, ~, #, 'N~', #, #) RETURNING a",
-    "INSERT INTO @ VALUES (#, ~, #.50, NULL, NULL, #) ON CONFLICT (a, b) DO UPDATE SET f = # "
-    "RETURNING *",
+    ("INSERT INTO @ VALUES (#, ~, #.50, NULL, NULL, #) ON CONFLICT (a, b) DO UPDATE SET f = # "
+     "RETURNING *"),
     "INSERT INTO @ VALUES (#, 1~, NULL, 'n~', #, #) ON CONFLICT DO NOTHING RETURNING *",
     "UPDATE @ SET a = #, c = # WHERE e = # RETURNING *",
     "UPDATE @ SET f = f + 1, d = 'N~' WHERE a / 5 = # / 5",
