@@ -140,7 +140,7 @@ struct Index {
   bool across_partitions = false;
   // For a vector index. Null if it was built on few rows, which then all share one leaf.
   std::shared_ptr<const CentroidTree> centroids = {};
-  // For a vector index: the parameters of WITH, such as `lists`, in their written order.
+  // The kept parameters of WITH: `buckets` (layout/buckets.h), or those of a vector index.
   std::vector<std::pair<std::string, uint32_t>> parameters = {};
   // Rows cannot share a stored key even for a moment. So such a key is a deferrable UNIQUE
   // constraint under another name, and the table's primary index is on row ids.
