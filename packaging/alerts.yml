@@ -78,11 +78,13 @@ groups:
           summary: A statement on {{ $labels.instance }} met damaged data.
 
       - alert: IsochronMemoryHigh
-        expr: isochron_memory_resident_bytes / isochron_memory_limit_bytes > 0.9
+        expr: >-
+          isochron_memory_resident_bytes / isochron_memory_limit_bytes > 0.9
+          or isochron_memory_pressure >= 3
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The node {{ $labels.instance }} uses over 90 % of its memory.
+          summary: The node {{ $labels.instance }} has nearly used up its memory.
 
       - alert: IsochronClockUnsafe
         expr: isochron_truetime_state{state=~"waiting|unbounded|disrupted"} == 1

@@ -6,6 +6,7 @@ add_floor(
           relay/routes.cc tasks/interrupt.cc levels/release.cc levels/cluster_level.cc
           base/geography.cc tasks/heap_limit.cc base/recycled.cc admission/gate.cc
           admission/throttle.cc admission/kernel/admission_queue.cc admission/kernel/shares.cc
+          admission/memory_gauge.cc admission/memory_watch.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable
            absl::cleanup Boost::headers leveldb::leveldb prometheus-cpp::core)
 

@@ -76,4 +76,14 @@ NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags) {
   return sizes;
 }
 
+runtime::MemoryMarks ChooseMemoryMarks(const MachineShare& machine, const NodeSizes& sizes,
+                                       size_t nodes) {
+  constexpr int64_t kEmptyNodeMb = 64;
+  // A store has two write buffers, and during a load their logs.
+  const int64_t own_mb =
+      kEmptyNodeMb + sizes.cache_mb + (int64_t{4} * sizes.write_buffer_mb * sizes.shard_loops);
+  const auto bytes = [nodes](int64_t mb) { return (nodes * static_cast<size_t>(mb)) << 20; };
+  return runtime::MemoryMarks::For(bytes(machine.memory_mb), bytes(own_mb));
+}
+
 }  // namespace server

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "runtime/admission/memory_gauge.h"
 
 namespace server {
 
@@ -43,6 +44,9 @@ struct NodeSizes {
   int64_t memory_mb() const;
 };
 NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags);
+// Returns the marks for a process with this number of such nodes.
+runtime::MemoryMarks ChooseMemoryMarks(const MachineShare& machine, const NodeSizes& sizes,
+                                       size_t nodes);
 
 }  // namespace server
 

@@ -11,6 +11,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/real/files/private_folder.h"
 #include "runtime/real/objects/object_stores.h"
+#include "runtime/real/process/process_memory.h"
 #include "runtime/real/process/resource_use.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/dial.h"
@@ -54,6 +55,7 @@ MachineShare ShareOfMachine(const RealNodeOptions& options) {
 }
 
 MachineUse ReadMachineUse(const std::string& data) {
+  runtime::ReadMemoryPressure();
   const real::DiskSpace disk = real::ReadDiskSpace(data).value_or(real::DiskSpace());
   return {.disk_size = disk.total_bytes,
           .disk_free = disk.free_bytes,
@@ -291,6 +293,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   RETURN_IF_ERROR(CheckOptions(options));
   const MachineShare machine = ShareOfMachine(options);
   const NodeSizes sizes = ChooseSizes(machine, options.sizes);
+  real::WatchProcessMemory(ChooseMemoryMarks(machine, sizes, options.nodes_in_process));
   // Check the addresses before any file is created.
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));

@@ -16,7 +16,8 @@ add_floor(
           sockets/socket_stream.cc
           threads/compaction_threads.cc threads/container_limits.cc threads/cores.cc
           threads/helper_threads.cc threads/loop.cc threads/session_thread.cc
-          threads/real_throttle.cc threads/socket_watch.cc
+          threads/real_throttle.cc threads/socket_watch.cc threads/allocator.cc
+          process/process_memory.cc
           tls/credentials.cc tls/join_secret.cc tls/keyring.cc tls/secret.cc tls/tls_errors.cc
           tls/tls_files.cc tls/tls_session.cc
           sockets/dial.cc sockets/proxy_header.cc tls/client_authorities.cc

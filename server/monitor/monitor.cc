@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/directory/neighbours.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/levels/cluster_level.h"
 #include "runtime/metrics/log.h"
@@ -127,6 +128,9 @@ struct Monitor::Gauges {
       "isochron_memory_resident_bytes", "Resident memory of the process, without mapped files", {});
   runtime::Gauge& memory_limit = metrics.GetGauge(
       "isochron_memory_limit_bytes", "Memory of the machine, or the limit of the container", {});
+  runtime::Gauge& memory_pressure = metrics.GetGauge(
+      "isochron_memory_pressure",
+      "0 if memory is ample, 1 if tight, 2 if full, 3 if exhausted, 4 if critical", {});
   runtime::Gauge& sql_memory = metrics.GetGauge(
       "isochron_sql_memory_bytes", "The part of --sql-memory that statements have reserved", {});
   runtime::Gauge& sql_memory_limit =
@@ -225,6 +229,7 @@ Task<void> Monitor::MeasureMachine() {
   gauges_->data.Set(static_cast<double>(use.data));
   gauges_->memory.Set(static_cast<double>(use.memory));
   gauges_->memory_limit.Set(static_cast<double>(use.memory_limit));
+  gauges_->memory_pressure.Set(static_cast<double>(runtime::LastMemoryPressure()));
   gauges_->processor.Add(std::max(
       0.0, std::chrono::duration<double>(use.processor).count() - gauges_->processor.value()));
   if (const sql::Workspace* const workspace = database_->options().workspace) {

@@ -1,12 +1,15 @@
 #include "txn/calls/read_rows.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
 #include "txn/calls/program_page.h"
 #include "txn/shard/shard_machine.h"
 
@@ -34,6 +37,13 @@ constexpr runtime::Threshold kFilledBytesMax{RowCache::kScanBytesMax, 48};
 storage::ScanRequest RequestFor(const ScanQuery& query, Timestamp at) {
   const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
   return {query.range, at, order, query.rows_max, query.bytes_max};
+}
+
+// Call it just before the rows are read, because many scans may have queued for a helper.
+storage::ScanRequest WithinMemory(storage::ScanRequest request) {
+  constexpr size_t kTightPageBytes = 128 << 10;
+  if (runtime::IsMemoryTight()) request.bytes_max = std::min(request.bytes_max, kTightPageBytes);
+  return request;
 }
 
 size_t BytesOfRows(const std::vector<storage::Row>& rows) {
@@ -141,7 +151,8 @@ class RowReader {
   }
 
   absl::Status ScanWithProgram() {
-    ProgramPage page(wanted_.program.get(), RequestFor(*wanted_.scan, read_.at()), clock_);
+    ProgramPage page(wanted_.program.get(), WithinMemory(RequestFor(*wanted_.scan, read_.at())),
+                     clock_);
     ASSIGN_OR_RETURN(found_.scanned, cached_ ? page.RunOn(*cached_) : RunOnStore(&page));
     scan_left_.reset();
     return absl::OkStatus();
@@ -165,6 +176,8 @@ class RowReader {
     if (brief) {
       part.rows_max = std::min<size_t>(part.rows_max, kFewScannedRows);
       part.bytes_max = std::min<size_t>(part.bytes_max, kFewScannedBytes);
+    } else {
+      part = WithinMemory(std::move(part));
     }
     ASSIGN_OR_RETURN(storage::ScanResult page,
                      read_.Scan(part.range, {part.order, part.rows_max, part.bytes_max}));
@@ -203,6 +216,25 @@ class RowReader {
   std::vector<storage::Row> input_;
   bool long_scan_ = false;
 };
+
+// Takes the step on a helper. While memory is critical, the helpers must not pile up more rows
+// than the sessions take away. So the read is put off for a while, but it is never refused.
+runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
+                                     std::shared_ptr<RowReader> reader) {
+  constexpr runtime::Duration kPause = std::chrono::milliseconds(50);
+  constexpr int kPauses = 20;
+  for (int pauses = 0;; ++pauses) {
+    const auto step = [reader, may_wait = pauses < kPauses]() -> std::optional<absl::Status> {
+      if (runtime::ReadMemoryPressure() == runtime::MemoryPressure::kCritical && may_wait)
+        return std::nullopt;
+      return reader->Step(/*brief=*/false);
+    };
+    const std::optional<absl::Status> status =
+        co_await runtime::RunBlocking(blocking, step, runtime::Blocks::kForClient);
+    if (status) co_return *status;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
+  }
+}
 
 }  // namespace
 
@@ -246,10 +278,7 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
         blocking, [reader] { return reader->Step(/*brief=*/true); }, runtime::Blocks::kSeldom);
     if (!absl::IsDeadlineExceeded(status)) CO_RETURN_IF_ERROR(status);
   }
-  if (!reader->done()) {
-    CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
-        blocking, [reader] { return reader->Step(/*brief=*/false); }, runtime::Blocks::kForClient));
-  }
+  if (!reader->done()) CO_RETURN_IF_ERROR(co_await ReadRest(blocking, reader));
   if (fill) reader->Fill(&*fill);
   co_return reader->Take();
 }

@@ -4,13 +4,10 @@
 
 #include <algorithm>
 #include <coroutine>
-#include <cstddef>
-#include <cstdint>
 #include <utility>
 
-// This is null in a program without jemalloc, such as one with a sanitizer.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* value, size_t* size, void* new_value,
-                                     size_t new_size);
+#include "runtime/admission/memory_gauge.h"
+#include "runtime/real/threads/allocator.h"
 
 namespace real {
 namespace {
@@ -23,6 +20,8 @@ constexpr Duration kLeaveAfter = std::chrono::microseconds(200);
 // The time slices of work that needs the loop, and of work that has left it.
 constexpr Duration kLoopSlice = std::chrono::milliseconds(1);
 constexpr Duration kCoreSlice = std::chrono::milliseconds(10);
+// The time slice on the loop while there is no memory for more threads.
+constexpr Duration kCrowdedLoopSlice = std::chrono::milliseconds(10);
 // If two readings of the clock are this close, the next few checks do without one.
 constexpr Duration kQuickChecks = std::chrono::microseconds(4);
 constexpr int kUnclockedChecks = 3;
@@ -38,15 +37,6 @@ MonotonicTime CoarseNow() {
   return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
-// Returns one of jemalloc's counters for this thread, or else one that never changes.
-const uint64_t* HeapCounter(const char* name) {
-  static constexpr uint64_t kNone = 0;
-  const uint64_t* counter = &kNone;
-  size_t size = sizeof(counter);
-  if (&mallctl != nullptr) mallctl(name, static_cast<void*>(&counter), &size, nullptr, 0);
-  return counter;
-}
-
 // Hides the session thread from checks in the work of a visited loop.
 class VisitorPacer final : private runtime::Pacer {};
 
@@ -59,10 +49,21 @@ SessionThread::Absence::Absence(Loop* loop, Cores* cores, bool holds_locks)
       loop_(*loop),
       throttle_(cores->throttle()),
       holds_locks_(holds_locks) {
+  ++count_;
   if (!Suspend(std::noop_coroutine(), runtime::internal::running_scope)) core.Cancel();
   if (account_ == nullptr) return;
   charged_until_ = throttle_.ThreadTime();
   in_backlog_.emplace(&throttle_, account_);
+}
+
+bool SessionThread::Absence::IsCrowded() {
+  constexpr size_t kFew = 16;
+  // A thread's stack and cache, and what the parser may allocate without a check.
+  constexpr size_t kBytesOfEach = 2 << 20;
+  runtime::MemoryGauge* const gauge = runtime::MemoryGauge::Current();
+  const size_t count = count_;
+  return count >= kFew && gauge != nullptr &&
+         gauge->Read() + (count * kBytesOfEach) >= gauge->marks().tight;
 }
 
 void SessionThread::Absence::Charge() {
@@ -95,7 +96,8 @@ SessionThread::SessionThread(Loop* loop, Cores* cores)
     : loop_(*loop),
       cores_(*cores),
       heap_({HeapCounter("thread.allocatedp"), HeapCounter("thread.deallocatedp")}, loop,
-            &loop->heap_limits_) {
+            &loop->heap_limits_),
+      memory_(HeapCounter("thread.allocatedp")) {
   this_session_thread = this;
 }
 
@@ -111,6 +113,9 @@ bool SessionThread::EndItem() {
   item_began_.reset();
   borrowings_ = unclocked_checks_ = 0;
   heap_.Restart();
+  memory_.EndItem();
+  stays_until_.reset();
+  if (!resident_ && runtime::IsMemoryTight()) EmptyThreadCache();
   return !turn_over_;
 }
 
@@ -137,6 +142,7 @@ bool SessionThread::MayBorrow() {
 
 bool SessionThread::Interrupted() {
   heap_.Check();
+  memory_.Check();
   if (!absence_) ShareLoop();
   if (!absence_) return Pacer::Interrupted();
   if (CoarseNow() >= absence_->slice_end) absence_->TakeTurn();
@@ -185,6 +191,9 @@ bool SessionThread::ChargeOnLoop(Duration work, MonotonicTime now) {
 void SessionThread::LeaveLoop() {
   // Work that makes no checks for a while could not pass its core on.
   if (absence_) return absence_->core.Release();
+  if (resident_ && !stays_until_ && Absence::IsCrowded())
+    stays_until_ = loop_.Now() + kCrowdedLoopSlice;
+  if (resident_ && stays_until_ && loop_.Now() < *stays_until_) return;
   item_began_.reset();
   if (visit_ != nullptr) std::exchange(visit_, nullptr)->Wake();
   if (resident_ && !loop_.ReplaceResident().ok()) return;

@@ -9,15 +9,20 @@
 //
 // Accounts:    checks charge the time of the work to its account (runtime/admission). Work that
 //              owes a rest takes it beside the loop.
+// Memory:      each thread costs memory, and so does the new work that it lets in. While there is
+//              no room for more of them, work stays on the loop ten times as long.
 // Visits:      a resident that posts to an idle plain loop runs that loop itself after its turn. A
 //              read from a local shard thus wakes no thread.
 // Place:       on the stack of its thread, which alone uses it.
 #ifndef RUNTIME_REAL_THREADS_SESSION_THREAD_H_
 #define RUNTIME_REAL_THREADS_SESSION_THREAD_H_
 
+#include <atomic>
+#include <cstddef>
 #include <optional>
 
 #include "absl/status/status.h"
+#include "runtime/admission/memory_watch.h"
 #include "runtime/admission/throttle.h"
 #include "runtime/base/time.h"
 #include "runtime/real/threads/cores.h"
@@ -55,6 +60,7 @@ class SessionThread final : private runtime::Pacer {
    public:
     // `holds_locks` describes the running task's account. It cannot change beside the loop.
     Absence(Loop* loop, Cores* cores, bool holds_locks);
+    ~Absence() { --count_; }
 
     // Takes the rest that the work owes.
     void Rest();
@@ -63,11 +69,16 @@ class SessionThread final : private runtime::Pacer {
     // Charges the processor time since the last call.
     void Charge();
 
+    // Whether so much work is off the loops of this process that memory may not suffice for more.
+    static bool IsCrowded();
+
     Cores::Claim core;
     runtime::MonotonicTime slice_end;
 
    private:
     void Cancelled(const absl::Status& /*reason*/) override { core.Cancel(); }
+
+    static inline constinit std::atomic<size_t> count_ = 0;
 
     Loop& loop_;
     runtime::Throttle& throttle_;
@@ -96,12 +107,14 @@ class SessionThread final : private runtime::Pacer {
   // The times of the first checks in the current item and turn.
   std::optional<runtime::MonotonicTime> item_began_;
   std::optional<runtime::MonotonicTime> turn_began_;
+  std::optional<runtime::MonotonicTime> stays_until_;  // Set if the item has met a crowd.
   bool turn_over_ = false;
   runtime::MonotonicTime last_reading_;
   int unclocked_checks_ = 0;       // The number of checks until the next reading.
   runtime::Duration uncharged_{};  // Time on the loop that no account has been charged for yet.
   std::optional<Absence> absence_;
   runtime::HeapWatch heap_;
+  runtime::MemoryWatch memory_;
 };
 
 }  // namespace real

@@ -196,6 +196,7 @@ Task<absl::Status> Guests::Visit::RunPrepared(const BoundStatement* statement) {
   guest_.account.Open(&scope);
   const absl::Status status =
       co_await runtime::Under(&scope, RunStatement(&guest_.base, statement, this));
+  guest_.account.Close(status.ok());
   session_.settings.RollBackTo(settings);
   session_.ApplySettings();
   co_return status;

@@ -18,6 +18,7 @@
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/session/database.h"
 #include "sql/engine/session/request_runner.h"
+#include "sql/engine/session/session_memory.h"
 #include "sql/engine/types/error.h"
 
 namespace sql {
@@ -115,6 +116,11 @@ Task<absl::Status> Session::Prepare(std::string name, std::string text,
   CO_RETURN_IF_ERROR(statements.CheckNameFree(name));
   CO_ASSIGN_OR_RETURN(const ClientText read,
                       co_await requests.Parse(text, name.empty() && parameters.empty()));
+  if (!name.empty()) {
+    const ParsedStatement* const first =
+        read.parsed->empty() ? nullptr : read.parsed->front().get();
+    CO_RETURN_IF_ERROR(CheckMemoryToKeep(parts_->state, first));
+  }
   co_return co_await requests.Bounded(statements.Prepare(
       requests.frame(), std::move(name), std::move(text), &read, std::move(parameters)));
 }
@@ -142,6 +148,8 @@ absl::Status Session::Bind(absl::string_view portal, absl::string_view statement
   const Frame& frame = *parts_->requests.frame();
   ASSIGN_OR_RETURN(PreparedPtr prepared, parts_->commands.statements().Find(statement));
   RETURN_IF_ERROR(portals.CheckNameFree(frame, portal));
+  if (!portal.empty())
+    RETURN_IF_ERROR(CheckMemoryToKeep(parts_->state, prepared->bound.parsed.get()));
   ++prepared->uses;
   // The clock is not read for the unnamed portal, which takes the start of its Execute().
   const int64_t now = portal.empty() ? parts_->state.request.statement_start

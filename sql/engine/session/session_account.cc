@@ -2,13 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string>
 #include <utility>
 #include <variant>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/done.h"
 #include "sql/engine/coordination/held_locks.h"
@@ -40,14 +37,6 @@ bool StartsWork(const syntax::Statement& statement) {
                        syntax::Do, syntax::CallProcedure>(statement);
 }
 
-// Whether a superuser looks at the node, or ends a session.
-bool IsOperatorAtWork(const SessionState& session, const ParsedStatement& statement) {
-  if (session.login.limited) return false;
-  const std::string text = absl::AsciiStrToLower(statement.fingerprint().text);
-  return statement.may_name_monitoring_view() || absl::StrContains(text, "pg_cancel_backend") ||
-         absl::StrContains(text, "pg_terminate_backend");
-}
-
 runtime::Duration PatienceInQueue(const SettingEffects& effects) {
   if (!effects.queue_timeout) return runtime::Duration::max();
   if (!effects.statement_timeout) return *effects.queue_timeout;
@@ -65,7 +54,7 @@ absl::Status NodeOverloaded() {
 }  // namespace
 
 SessionAccount::SessionAccount(SessionState* session)
-    : Account(Priority::kShort),
+    : MemoryUser(Priority::kShort),
       session_(*session),
       loop_part_(session->database.shared().PartOfThisLoop()),
       gate_(*loop_part_.gate) {
@@ -91,9 +80,22 @@ void SessionAccount::Open(runtime::CancelScope* scope) {
                     serves_job_ ? job->priority() : Priority::kShort);
   set_base(given_);
   scope->set_account(this);
+  memory_.Open(scope);
 }
 
 Task<absl::Status> SessionAccount::Admit(const ParsedStatement* statement) {
+  Task<absl::Status> passing = PassGate(statement);
+  return passing.has_succeeded() ? memory_.Admit(statement)
+                                 : AdmitAfter(std::move(passing), statement);
+}
+
+Task<absl::Status> SessionAccount::AdmitAfter(Task<absl::Status> passing,
+                                              const ParsedStatement* statement) {
+  CO_RETURN_IF_ERROR(co_await std::move(passing));
+  co_return co_await memory_.Admit(statement);
+}
+
+Task<absl::Status> SessionAccount::PassGate(const ParsedStatement* statement) {
   if (!StartsWork(statement->statement())) return runtime::Done();
   kind_ = statement->fingerprint().id;
   work_before_ = work();
@@ -120,6 +122,7 @@ Task<absl::Status> SessionAccount::RestAndQueue() {
 }
 
 void SessionAccount::Close(bool succeeded) {
+  memory_.Close(succeeded);
   is_lone_copy_ = false;
   const std::optional<int64_t> kind = std::exchange(kind_, std::nullopt);
   if (!kind) return;

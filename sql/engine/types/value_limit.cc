@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/memory_watch.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/large_values.h"
+#include "sql/engine/types/memory_error.h"
 #include "sql/engine/types/numbers/decimal.h"
 
 namespace sql {
@@ -23,7 +25,9 @@ absl::Status CheckInterruptOnGrowth(size_t before, size_t after) {
 absl::Status CheckValueBytes(size_t bytes) {
   if (bytes <= kValueBytesMax) {
     NoteValueBytes(bytes, 2);  // The buffer of a growing value doubles.
-    return absl::OkStatus();
+    constexpr size_t kClaimedBytesMin = 1 << 20;
+    const bool fits = bytes < kClaimedBytesMin || runtime::MemoryWatch::MakeRoomForValue(bytes);
+    return fits ? absl::OkStatus() : NodeOutOfMemory();
   }
   return SqlError({.sqlstate = sqlstate::kLimitExceeded,
                    .message = "requested length too large",

@@ -1,11 +1,14 @@
 #include "sql/engine/wire/client_channel.h"
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/done.h"
+#include "runtime/tasks/executor.h"
 #include "runtime/tasks/sleep.h"
 #include "sql/engine/types/error.h"
 
@@ -21,6 +24,15 @@ Task<absl::Status> AwaitSent(runtime::Event* sent) { co_return co_await sent->Wa
 }  // namespace
 
 constexpr size_t kReadBytesMax = 65536;
+// Even while memory is tight, a message up to this size is read without a claim.
+constexpr size_t kUnclaimedBytesMax = 8 << 10;
+
+// A message is copied twice. A text also becomes trees, and a very long one claims those itself.
+size_t MemoryForMessage(size_t bytes) {
+  constexpr size_t kTreeBytesPerByte = 32;
+  constexpr size_t kTreeBytesMax = 16 << 20;
+  return (3 * bytes) + std::min(kTreeBytesPerByte * bytes, kTreeBytesMax);
+}
 
 }  // namespace
 
@@ -54,15 +66,53 @@ Task<absl::StatusOr<StartupPacket>> ClientChannel::NextStartupPacket() {
 
 absl::StatusOr<std::optional<ClientMessage>> ClientChannel::NextBuffered() {
   RETURN_IF_ERROR(status_);
+  if (claim_.held() && !claim_is_for_next_) claim_.Release();
+  lacks_claim_ = LacksClaim();
+  if (lacks_claim_) return std::nullopt;
   absl::StatusOr<std::optional<ClientMessage>> message = in_.Next();
   if (!message.ok()) End(message.status()).IgnoreError();
+  if (message.ok() && message->has_value()) claim_is_for_next_ = false;
   return message;
+}
+
+bool ClientChannel::LacksClaim() const {
+  const size_t bytes = in_.NextBodyBytes();
+  return bytes > kUnclaimedBytesMax && !claim_is_for_next_ &&
+         runtime::MemoryGauge::Current() != nullptr &&
+         (bytes > kLargeValue || runtime::IsMemoryTight());
+}
+
+Task<absl::Status> ClientChannel::ClaimOrRefuse() {
+  using runtime::MemoryGauge;
+  constexpr runtime::MemoryPurpose kPurpose = runtime::MemoryPurpose::kMessage;
+  MemoryGauge* const gauge = MemoryGauge::Current();
+  const size_t bytes = MemoryForMessage(in_.NextBodyBytes());
+  const std::function<bool()> claim = [this, gauge, bytes] {
+    return claim_.Try(gauge, kPurpose, bytes);
+  };
+  // The rest of a refused batch or COPY finds the deadline passed, and does not wait again.
+  if (!claim_deadline_ || runtime::Now() > *claim_deadline_ + MemoryGauge::kPatience)
+    claim_deadline_ = runtime::Now() + MemoryGauge::kPatience;
+  const runtime::MonotonicTime deadline = *claim_deadline_;
+  if (bytes < gauge->marks().exhausted && (gauge->waiting(kPurpose) > 0 || !claim())) {
+    const absl::Status waited = co_await gauge->Wait(kPurpose, claim, deadline);
+    if (!absl::IsResourceExhausted(waited)) CO_RETURN_IF_ERROR(waited);
+  }
+  claim_is_for_next_ = claim_.held();
+  if (claim_.held() || runtime::Now() < deadline) claim_deadline_.reset();
+  if (!claim_.held()) in_.RefuseNext();
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<ClientMessage>> ClientChannel::Next() {
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::optional<ClientMessage> message, NextBuffered());
     if (message.has_value()) co_return *message;
+    if (lacks_claim_) {
+      CO_RETURN_IF_ERROR(co_await ClaimOrRefuse());
+      continue;
+    }
+    in_.Trim();
     const absl::StatusOr<std::string> bytes = co_await stream_.Read(kReadBytesMax);
     CO_ASSIGN_OR_RETURN(const bool more, Receive(bytes, co_await runtime::CurrentCancelScope()));
     if (!more) co_return ClientMessage{.type = ClientMessageType::kTerminate};

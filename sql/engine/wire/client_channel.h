@@ -4,6 +4,8 @@
 //
 // Cancelling:  reads obey the caller's cancel scope. Writes obey only the connection's scope, so a
 //              cancelled statement never leaves a partial message.
+// Memory:      a large message is read only with a claim, which lasts until the next one is asked
+//              for. If it gets none in time, it is discarded as it arrives.
 // End:         after a disconnect or a framing error, status() holds the reason and all calls
 //              return it.
 #ifndef SQL_ENGINE_WIRE_CLIENT_CHANNEL_H_
@@ -15,6 +17,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/admission/memory_gauge.h"
+#include "runtime/base/time.h"
 #include "runtime/tasks/cancel_scope.h"
 #include "runtime/tasks/event.h"
 #include "runtime/tasks/task.h"
@@ -37,7 +41,7 @@ class ClientChannel {
   // kTerminate. Cancelling the wait loses no data and leaves the channel usable.
   runtime::Task<absl::StatusOr<StartupPacket>> NextStartupPacket();
   runtime::Task<absl::StatusOr<ClientMessage>> Next();
-  // Like Next(), but returns nullopt if it would have to read.
+  // Like Next(), but returns nullopt if it would have to wait.
   absl::StatusOr<std::optional<ClientMessage>> NextBuffered();
 
   // Whether the next buffered message is Sync.
@@ -83,10 +87,18 @@ class ClientChannel {
   absl::StatusOr<bool> Receive(const absl::StatusOr<std::string>& bytes,
                                const runtime::CancelScope* reader);
   runtime::Task<absl::Status> Send(std::string bytes);
+  // Whether the next message needs a claim, and has none yet.
+  bool LacksClaim() const;
+  // Gets the claim, or refuses the message. It fails only if it is cancelled.
+  runtime::Task<absl::Status> ClaimOrRefuse();
 
   runtime::ByteStream& stream_;
   runtime::CancelScope* connection_;
   MessageBuffer in_;
+  runtime::MemoryClaim claim_;
+  bool claim_is_for_next_ = false;
+  bool lacks_claim_ = false;  // NextBuffered() has held a message back for it.
+  std::optional<runtime::MonotonicTime> claim_deadline_;
   ServerMessages out_;
   absl::Status status_;
   bool gone_ = false;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/types/error.h"
+#include "sql/engine/types/memory_error.h"
 
 namespace sql::wire {
 namespace {
@@ -52,6 +53,7 @@ size_t BodyBytesMax(ClientMessageType type) {
 }  // namespace
 
 absl::Status TooLarge(const ClientMessage& message) {
+  if (message.lacks_memory) return NodeOutOfMemory();
   return SqlError({.sqlstate = sqlstate::kLimitExceeded,
                    .message = absl::StrCat("a message of ", message.dropped_bytes,
                                            " bytes is more than this server takes"),
@@ -62,13 +64,23 @@ void MessageBuffer::Append(absl::string_view bytes) {
   const size_t dropped = std::min(dropping_, bytes.size());
   dropping_ -= dropped;
   bytes.remove_prefix(dropped);
-  if (taken_ == bytes_.size() && bytes_.capacity() > kKeptBytesMax) {
-    std::string().swap(bytes_);
-  } else {
-    bytes_.erase(0, taken_);
-  }
-  taken_ = 0;
+  Trim();
+  bytes_.erase(0, std::exchange(taken_, 0));
   bytes_.append(bytes.data(), bytes.size());
+}
+
+void MessageBuffer::Trim() {
+  if (taken_ < bytes_.size() || bytes_.capacity() <= kKeptBytesMax) return;
+  std::string().swap(bytes_);
+  taken_ = 0;
+}
+
+size_t MessageBuffer::NextBodyBytes() const {
+  if (waiting().size() < 1 + kLengthBytes || dropped_.has_value() || refuses_next_) return 0;
+  const auto type = static_cast<ClientMessageType>(waiting()[0]);
+  const size_t bytes = LengthAt(waiting().substr(1)) - kLengthBytes;
+  const bool is_valid = bytes <= message_bytes_max_ && bytes <= BodyBytesMax(type);
+  return is_valid && type != ClientMessageType::kPassword ? bytes : 0;
 }
 
 absl::StatusOr<std::optional<absl::string_view>> MessageBuffer::NextPacket() {
@@ -100,7 +112,7 @@ absl::StatusOr<std::optional<ClientMessage>> MessageBuffer::Next() {
     return SqlError(sqlstate::kProtocolViolation, "invalid message length");
   }
   const size_t body_bytes = length - kLengthBytes;
-  if (body_bytes > message_bytes_max_) return Drop(type, body_bytes);
+  if (body_bytes > message_bytes_max_ || refuses_next_) return Drop(type, body_bytes);
   if (waiting().size() < 1 + length) {
     // Growing step by step would copy a large message, and hold up the loop.
     if (waiting().size() > kLargeValue) bytes_.reserve(taken_ + 1 + length + kKeptBytesMax);
@@ -116,7 +128,7 @@ absl::StatusOr<std::optional<ClientMessage>> MessageBuffer::Drop(ClientMessageTy
   const size_t here = std::min(body_bytes, waiting().size() - 1 - kLengthBytes);
   taken_ += 1 + kLengthBytes + here;
   dropping_ = body_bytes - here;
-  dropped_ = ClientMessage{type, {}, body_bytes};
+  dropped_ = ClientMessage{type, {}, body_bytes, std::exchange(refuses_next_, false)};
   return Next();
 }
 

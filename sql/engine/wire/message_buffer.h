@@ -47,9 +47,10 @@ struct ClientMessage {
   absl::string_view body = {};
   // If nonzero, the size of an oversized message that was discarded. `body` is then empty.
   size_t dropped_bytes = 0;
+  bool lacks_memory = false;  // The node had no memory for the discarded message.
 };
 
-// Returns the error 54000 for a discarded message.
+// Returns the error for a discarded message: 54000, or 53200 if it lacked memory.
 absl::Status TooLarge(const ClientMessage& message);
 
 class MessageBuffer {
@@ -69,6 +70,13 @@ class MessageBuffer {
     return dropping_ == 0 && !waiting().empty() && waiting()[0] == static_cast<char>(type);
   }
 
+  // The size of the body that Next() is going to collect, or 0 if that is unknown or a password.
+  size_t NextBodyBytes() const;
+  // Makes Next() discard that message.
+  void RefuseNext() { refuses_next_ = true; }
+  // Frees the room of a large message, if nothing follows it. Its body is then invalid.
+  void Trim();
+
   // Whether all received bytes have been consumed.
   bool empty() const { return taken_ == bytes_.size() && dropping_ == 0; }
 
@@ -85,6 +93,7 @@ class MessageBuffer {
   // For an oversized message: the bytes still to discard, and the placeholder to return afterwards.
   size_t dropping_ = 0;
   std::optional<ClientMessage> dropped_;
+  bool refuses_next_ = false;
 };
 
 }  // namespace sql::wire

@@ -23,6 +23,7 @@ add_isochron_test(
     kept_cursors_test.cc
     logic_story.cc
     logic_test.cc
+    memory_pressure_test.cc
     services_test.cc
     long_statements_test.cc
     portal_test.cc

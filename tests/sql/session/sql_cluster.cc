@@ -131,8 +131,10 @@ Task<bool> CloseDatabase(Database* database) {
   co_return true;
 }
 
-Task<bool> OpenSession(Database* database, std::string user, std::unique_ptr<Session>* session) {
-  *session = std::make_unique<Session>(database, SessionOptions{.user = std::move(user)});
+Task<bool> OpenSession(Database* database, std::string user, std::string address,
+                       std::unique_ptr<Session>* session) {
+  *session = std::make_unique<Session>(
+      database, SessionOptions{.user = std::move(user), .client_address = std::move(address)});
   co_return (*session)->opened().ok();
 }
 
@@ -192,8 +194,8 @@ Client* SqlCluster::client(const std::string& name, int node) {
   Connection& connection = connections_[name];
   if (connection.client == nullptr) {
     connection.node = node;
-    const std::optional<bool> opened =
-        cluster_.Await(node, OpenSession(database(node), name, &connection.session));
+    const std::optional<bool> opened = cluster_.Await(
+        node, OpenSession(database(node), name, client_address_, &connection.session));
     CHECK(opened.value_or(false));
     connection.client = std::make_unique<Client>(connection.session.get());
   }

@@ -72,6 +72,8 @@ class SqlCluster {
 
   // Returns the client with this name, and connects it to `node` on first use.
   Client* client(const std::string& name, int node = 1);
+  // From now on, new sessions look like those of clients, and not like the node's own.
+  void GiveClientsAnAddress() { client_address_ = "127.0.0.1:1"; }
   // Runs a query text to completion.
   Client& Run(const std::string& name, const std::string& text, const std::string& copy_data = {});
   // From now on, Run() and Begin() first have the session describe two texts with other literals.
@@ -99,6 +101,7 @@ class SqlCluster {
   bool TryOut(const std::string& name, const std::string& text);
 
   txn::TransactionCluster cluster_;
+  std::string client_address_;
   bool uses_templates_ = false;
   bool uses_cursors_again_ = false;
   int runs_with_kept_cursors_ = 0;

@@ -57,6 +57,19 @@ TEST(MessageBuffer, AMessageThatIsTooLargeIsDroppedAndTheNextOneIsNot) {
   }
 }
 
+TEST(MessageBuffer, AMessageWithoutMemoryIsDroppedAndTheNextOneIsNot) {
+  const std::string bytes = ClientBytes("CopyData 0123456789 | CopyData 01234567");
+  MessageBuffer buffer(100);
+  buffer.Append(bytes.substr(0, 7));
+  EXPECT_EQ(buffer.NextBodyBytes(), 10U);
+  buffer.RefuseNext();
+  EXPECT_THAT(TakeAll(&buffer), ElementsAre());
+  buffer.Append(bytes.substr(7));
+  const ClientMessage refused = buffer.Next().value().value_or(ClientMessage());
+  EXPECT_EQ(TooLarge(refused).message(), "the node has no memory left for this statement");
+  EXPECT_THAT(TakeAll(&buffer), ElementsAre("d01234567"));
+}
+
 TEST(MessageBuffer, AnInvalidMessageIsReportedAtOnce) {
   const struct {
     std::string bytes;

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <memory>
 
+#include "runtime/admission/memory_gauge.h"
+#include "runtime/admission/memory_user.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "txn/calls/shard_map.h"
@@ -19,6 +21,8 @@ namespace {
 
 // With more output than this waiting, fewer pages are read at once.
 constexpr runtime::Threshold kWaitingOutputBytesMax{3 << 20, 64};
+// While memory is tight, a long scan reads this number of pages at once.
+constexpr size_t kTightWidth = 2;
 // A reader of versions asks this number of shards at once, because most have few new ones or none.
 constexpr runtime::Threshold kVersionPagesAtOnce{1024, 1};
 
@@ -203,6 +207,8 @@ auto PagedReader<Query, Page, Item>::ChoosePieces() -> std::vector<typename Piec
 
 template <typename Query, typename Page, typename Item>
 Task<absl::StatusOr<std::vector<Item>>> PagedReader<Query, Page, Item>::ReadSeveral() {
+  if (!is_first_) CO_RETURN_IF_ERROR(co_await runtime::ClaimForLargeStatement());
+  if (parallel_.later_rows > 0 && runtime::IsMemoryTight()) width_ = std::min(width_, kTightWidth);
   // Only this task changes the list, so the iterators outlast the wait.
   const std::vector<typename Pieces::iterator> chosen = ChoosePieces();
   std::vector<Query> queries;

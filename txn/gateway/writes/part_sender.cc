@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/admission/account.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/admission/throttle.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
@@ -78,7 +79,9 @@ void PartSender::NoteSpill(WriteSpiller::Spilled spilled, WriteBuffer* writes,
                            const LockLedger& ledger) {
   auto& [run, order] = spilled;
   if (timing_ == Timing::kUndecided) {
-    const bool ahead = order.ascends && core_.world().level().Allows(runtime::feature::kPartsAhead);
+    // Parts that go ahead wait in memory, and the runs on disk.
+    const bool ahead = order.ascends && !runtime::IsMemoryTight() &&
+                       core_.world().level().Allows(runtime::feature::kPartsAhead);
     timing_ = ahead ? Timing::kAhead : Timing::kAtCommit;
   }
   if (stopped_ || timing_ != Timing::kAhead || run.run->layer_min() > 0) return;
@@ -140,7 +143,7 @@ void PartSender::AddRest(const WriteBuffer* writes) {
 
 absl::Status PartSender::FillQueue() {
   const GatewayOptions& options = core_.options();
-  while (queue_.size() < kQueuedPartsMax) {
+  while (queue_.size() < kQueuedPartsMax && (queue_.empty() || !runtime::IsMemoryTight())) {
     size_t lists = 0;
     size_t file_bytes = 0;
     for (const std::shared_ptr<Part>& part : queue_) {
@@ -193,8 +196,8 @@ Task<void> PartSender::MakeFile(GatewayCore* core, std::shared_ptr<Part> part) {
 
 absl::Status PartSender::BeginWave() {
   size_t bytes = 0;
-  while (unanswered_.size() < kPartsPerWave &&
-         bytes < 2 * kPartsPerWave * core_.options().part_bytes) {
+  const size_t parts = runtime::IsMemoryTight() ? kPartsPerWave / 2 : 2 * kPartsPerWave;
+  while (unanswered_.size() < kPartsPerWave && bytes < parts * core_.options().part_bytes) {
     RETURN_IF_ERROR(FillQueue());
     if (queue_.empty() || (queue_.front()->rows.ordered && !unanswered_.empty())) break;
     const std::shared_ptr<Part> part = queue_.front();

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "runtime/admission/account.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 
 namespace txn {
@@ -27,7 +29,9 @@ absl::StatusOr<std::shared_ptr<WriteRun::File>> WriteSpiller::FileForSpill() {
   uint64_t bytes = 0;
   for (const SpilledRun& one : writes_.runs_) bytes += one.run->bytes();
   std::shared_ptr<WriteRun::File> file = shared_.lock();
-  if (file == nullptr || 2 * file->bytes >= bytes) {
+  // Early spills are small, and many transactions make them at once.
+  const uint64_t bytes_min = runtime::IsMemoryTight() ? bytes_max_ : 0;
+  if (file == nullptr || (2 * file->bytes >= bytes && file->bytes >= bytes_min)) {
     ASSIGN_OR_RETURN(file, NewFile(/*shared=*/true));
     shared_ = file;
   }
@@ -80,6 +84,19 @@ absl::Status WriteSpiller::EndOpenRun() {
       {writes_.runs_.back(),
        {.ends = {open->ends.begin(), open->ends.end()}, .covered = std::move(open->covered)}});
   return AdvanceAll(2 * open->builder.work());
+}
+
+// The node's own work has no account, and keeps its whole buffer.
+void WriteSpiller::SpillIfShortOfMemory() {
+  const runtime::MemoryPressure pressure = runtime::LastMemoryPressure();
+  if (pressure == runtime::MemoryPressure::kNone || scratch_ == nullptr || !may_spill_early_ ||
+      runtime::CurrentAccount() == nullptr) {
+    return;
+  }
+  if (pressure == runtime::MemoryPressure::kTight && writes_.bytes_ < 4 * kEarlySpillBytesMin)
+    return;
+  // Without a file, the writes stay in memory.
+  may_spill_early_ = Spill().ok();
 }
 
 absl::Status WriteSpiller::Spill() {

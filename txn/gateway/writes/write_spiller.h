@@ -7,6 +7,7 @@
 //              ascending, the spiller ends layer 0 before the run that has them.
 // Open run:    SortedRows skip the memory, and join the newest run while that is *open*. It ends
 //              when it is full, when another layer has begun, and before the next spill.
+// Pressure:    while the node is short of memory, it spills long before `bytes_max`.
 // Concurrency: one loop. No method suspends.
 
 #ifndef TXN_GATEWAY_WRITES_WRITE_SPILLER_H_
@@ -39,7 +40,9 @@ class WriteSpiller {
   // Call after each write. An error loses no write. The buffer may exceed `bytes_max` by an eighth,
   // so that a step of a bulk job, which only just exceeds it, is staged without a file.
   absl::Status SpillIfFull() {
-    return full() && writes_.bytes_ - bytes_max_ > bytes_max_ / 8 ? Spill() : absl::OkStatus();
+    if (full() && writes_.bytes_ - bytes_max_ > bytes_max_ / 8) return Spill();
+    if (writes_.bytes_ > kEarlySpillBytesMin) SpillIfShortOfMemory();
+    return absl::OkStatus();
   }
   // Whether AddSorted() may take the rows. They must make the transaction large, unless it is
   // already, and no write in memory or in the open run may lie among them.
@@ -52,6 +55,8 @@ class WriteSpiller {
   bool outgrown() const { return full() || !writes_.runs_.empty(); }
 
  private:
+  static constexpr size_t kEarlySpillBytesMin = 64 << 10;
+
   struct Merge {
     std::vector<SpilledRun> inputs;
     std::vector<WriteRun::Cursor> cursors;  // Newest first.
@@ -68,6 +73,7 @@ class WriteSpiller {
   // A rollback may have removed the run of `open_`.
   bool HasOpenRun() const;
   absl::Status Spill();
+  void SpillIfShortOfMemory();
   absl::StatusOr<std::shared_ptr<WriteRun::File>> NewFile(bool shared);
   absl::StatusOr<std::shared_ptr<WriteRun::File>> FileForSpill();
   absl::Status AdvanceAll(uint64_t bytes);
@@ -81,6 +87,7 @@ class WriteSpiller {
   const size_t bytes_max_;
   std::unique_ptr<OpenRun> open_;
   std::vector<Spilled> spilled_;
+  bool may_spill_early_ = true;           // It ends with the first failure.
   bool all_ascend_ = true;                // Whether all spills have.
   std::weak_ptr<WriteRun::File> shared_;  // The file of the last spill.
   std::map<size_t, Merge> merges_;        // By the level of the inputs.

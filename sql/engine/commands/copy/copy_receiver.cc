@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/admission/memory_user.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "runtime/tasks/when.h"
@@ -55,6 +56,7 @@ Task<absl::Status> CopyReceiver::ReceiveAll(RowStore* pages) {
     CO_RETURN_IF_ERROR(co_await ParseWaiting(pages));
   }
   if (ended_) co_return failure_;
+  CO_RETURN_IF_ERROR(co_await runtime::ClaimForLargeStatement());
   std::vector<Task<absl::Status>> tasks;
   tasks.push_back(KeepReceiving());
   tasks.push_back(KeepParsing(pages));

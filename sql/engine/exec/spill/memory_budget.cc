@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/heap_limit.h"
 #include "sql/engine/exec/spill/block_file.h"
@@ -33,6 +34,10 @@ bool HasManyCopies(const Datum& value) {
   // A batch holds only a few copies of a very large value.
   constexpr size_t kVeryLargeBytes = 64 << 10;
   return value.copies() >= (value.bytes() < kVeryLargeBytes ? 16 : 4);
+}
+
+bool IsShortOfMemory(const Workspace& workspace) {
+  return workspace.half_full() || runtime::IsMemoryTight();
 }
 
 absl::Status NoMemoryLeft(absl::string_view user, size_t limit) {
@@ -106,10 +111,10 @@ std::optional<size_t> MemoryBudget::Pin(const Datum& value) {
     const auto found = pinned_->numbers.find(value.shared());
     if (found != pinned_->numbers.end()) return found->second;
   }
-  const bool full =
-      limits_.workspace == nullptr
-          ? pinned_bytes_ > limits_.bytes_max / 2
-          : pinned_bytes_ / kPinnedWorkMems > limits_.work_mem || limits_.workspace->half_full();
+  const bool full = limits_.workspace == nullptr
+                        ? pinned_bytes_ > limits_.bytes_max / 2
+                        : pinned_bytes_ / kPinnedWorkMems > limits_.work_mem ||
+                              IsShortOfMemory(*limits_.workspace);
   if (full || !HasManyCopies(value) || !Take(value.bytes()).ok()) return std::nullopt;
   pinned_bytes_ += value.bytes();
   if (pinned_ == nullptr) pinned_ = std::make_unique<PinnedValues>();
@@ -133,7 +138,7 @@ size_t MemoryBudget::OwnBytesOf(const Row& row) {
 bool MemoryBudget::ShouldSpill(size_t bytes) const {
   if (limits_.workspace == nullptr) return false;
   return bytes > limits_.work_mem ||
-         (bytes > kEarlySpillBytesMin && limits_.workspace->half_full());
+         (bytes > kEarlySpillBytesMin && IsShortOfMemory(*limits_.workspace));
 }
 
 BlockFile& MemoryBudget::file() {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/admission/memory_user.h"
 #include "runtime/base/status_macros.h"
 #include "sql/engine/exec/pacing.h"
 #include "sql/engine/exec/spill/kept_buffer.h"
@@ -62,6 +63,8 @@ class InsertCursor final : public Cursor {
         CO_ASSIGN_OR_RETURN(proposed_, co_await input_->Next());
         run_.next = 0;
         if (proposed_.empty()) break;
+        if (proposed_.size() >= kBatchRows)
+          CO_RETURN_IF_ERROR(co_await runtime::ClaimForLargeStatement());
         if (WantsMore()) CO_RETURN_IF_ERROR(co_await Gather());
         if (ReadsAhead()) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(&proposed_));
       }

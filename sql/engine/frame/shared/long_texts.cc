@@ -5,11 +5,13 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "runtime/world/blocking.h"
 #include "sql/engine/syntax/parse.h"
 #include "sql/engine/types/error.h"
+#include "sql/engine/types/memory_error.h"
 
 namespace sql {
 
@@ -37,7 +39,7 @@ LongTexts::Parsed ParseWithin(Workspace* workspace, const std::string& text) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   const bool reserves =
       workspace != nullptr && text.size() > kUnreservedText && text.size() <= syntax::kTextMax;
-  const size_t bytes = reserves ? EstimateParserMemory(text) : 0;
+  const size_t bytes = text.size() <= syntax::kTextMax ? EstimateParserMemory(text) : 0;
   if (reserves && !workspace->Reserve(bytes)) {
     return SqlError(
         {.sqlstate = sqlstate::kOutOfMemory,
@@ -48,6 +50,10 @@ LongTexts::Parsed ParseWithin(Workspace* workspace, const std::string& text) {
   const absl::Cleanup release = [&] {
     if (reserves) workspace->Release(bytes);
   };
+  runtime::MemoryGauge* const gauge = runtime::MemoryGauge::Current();
+  runtime::MemoryClaim trees;
+  if (gauge != nullptr && !trees.Try(gauge, runtime::MemoryPurpose::kValue, bytes))
+    return NodeOutOfMemory();
   ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, syntax::Parse(text));
   RETURN_IF_ERROR(runtime::CheckInterrupt());  // Frees an unwanted tree on this thread.
   return MakeParsedText(std::move(statements), &text);

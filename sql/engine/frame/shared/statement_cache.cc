@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/heap_limit.h"
 #include "runtime/tasks/interrupt.h"
@@ -22,6 +23,8 @@ namespace {
 
 constexpr size_t kTextsMax = 1000;
 constexpr size_t kTextBytesMax = 16 << 10;
+// Trees and plans may take fifty times the size of their text.
+constexpr size_t kAllTextBytesMaxIfTight = 256 << 10;
 // The maximum number of plans per statement. Drivers declare different parameter types, and each
 // combination needs its own plan. So do values that select very different numbers of rows, or that
 // switch conditions on and off.
@@ -65,11 +68,15 @@ bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
 }
 
 // Prepares a plan for the cache. Returns null, and leaves it alone, if it is large and the large
-// plans of this process have taken their share of the memory.
+// plans of this process have taken their share of the memory, or the node has none to spare.
 PlannedPtr SharedIfRoom(PlannedStatement* plan, int64_t bytes) {
   constexpr int64_t kLargePlanBytes = 1 << 20;
   constexpr int64_t kLargePlansBytesMax = 128 << 20;
   static constinit std::atomic<int64_t> large_plans_bytes = 0;
+  constexpr int64_t kPlanBytesMaxIfFull = 64 << 10;
+  if (bytes > kPlanBytesMaxIfFull &&
+      runtime::LastMemoryPressure() >= runtime::MemoryPressure::kFull)
+    return nullptr;
   if (bytes < kLargePlanBytes) return std::make_shared<const PlannedStatement>(std::move(*plan));
   if (large_plans_bytes + bytes > kLargePlansBytesMax) return nullptr;
   large_plans_bytes += bytes;
@@ -339,7 +346,12 @@ std::shared_ptr<const ParsedText> StatementCache::Find(const std::string& key) {
 void StatementCache::Keep(const std::string& key, std::shared_ptr<const ParsedText> parsed) {
   // Another session may have parsed the same text meanwhile.
   if (key.size() > kTextBytesMax || by_text_.contains(key)) return;
-  if (entries_.size() >= kTextsMax) {
+  size_t bytes = 0;
+  if (runtime::IsMemoryTight()) {
+    for (const Entry& entry : entries_) bytes += entry.text.size();
+  }
+  while (entries_.size() >= kTextsMax || bytes > kAllTextBytesMaxIfTight) {
+    bytes -= std::min(bytes, entries_.back().text.size());
     by_text_.erase(entries_.back().text);
     entries_.pop_back();
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/memory_gauge.h"
 #include "sql/engine/exec/spill/memory_budget.h"
 
 namespace sql {
@@ -24,7 +25,11 @@ size_t BlockLog::BytesOfStatement(const BoundStatement& statement) const {
 }
 
 bool BlockLog::Reserve(size_t bytes) {
-  if (bytes <= kBytesMax && bytes_ + bytes + sizeof(LoggedStep) <= kBytesMax) {
+  constexpr size_t kBytesMaxIfFull = 256 << 10;
+  if (bytes <= kBytesMax && bytes_ + bytes > kBytesMaxIfFull &&
+      runtime::LastMemoryPressure() >= runtime::MemoryPressure::kFull) {
+    Drop("the node is short of memory");
+  } else if (bytes <= kBytesMax && bytes_ + bytes + sizeof(LoggedStep) <= kBytesMax) {
     bytes_ += bytes + sizeof(LoggedStep);
     if (steps_.empty()) steps_.reserve(8);
   } else {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "runtime/admission/memory_user.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/world/experiments.h"
@@ -70,6 +71,7 @@ void KeepTimeline(const txn::Timeline& timeline, const Catalog* catalog,
 }  // namespace
 
 Task<absl::Status> PrepareToCommit(TransactionCore* core, CommitContext* commit) {
+  CO_RETURN_IF_ERROR(co_await runtime::ClaimForCommit(commit->transaction->writes().bytes()));
   CO_RETURN_IF_ERROR(co_await core->parts.DoCommitWork(CommitStage::kRows, commit));
   CO_RETURN_IF_ERROR(co_await core->parts.DoCommitWork(CommitStage::kWrites, commit));
   if (const std::optional<runtime::Duration> timeout = core->transaction.lock_timeout())
