@@ -19,10 +19,10 @@ COUNTERS = {
     "entry applied": "isochron_paxos_applied_total",
     "log sync": "isochron_log_batches_total",
 }
-COMMITS = "isochron_sql_commits_total"
+OUTCOMES = {"commit": "isochron_sql_commits_total", "lead lost": "isochron_paxos_leads_lost_total"}
 
-# A node's totals: one for each of COUNTERS, "commit", and the CPU seconds "cpu" of all its threads
-# and "on_loop" of its loops.
+# A node's totals: one for each of COUNTERS and OUTCOMES, and the CPU seconds "cpu" of all its
+# threads and "on_loop" of its loops.
 Totals = dict[str, float]
 
 

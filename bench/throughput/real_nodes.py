@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Iterator
 
 from node_process import LIMIT, Node, start_cluster
-from nodes import COMMITS, COUNTERS, EPSILON, ZONES, Shape, Totals
+from nodes import COUNTERS, EPSILON, OUTCOMES, ZONES, Shape, Totals
 from own_processors import OwnProcessors
 from work import Script
 
@@ -25,7 +25,7 @@ def _read_counters(node: Node) -> Totals:
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with direct.open(f"http://{node.host}:{node.ports[2]}/metrics", timeout=LIMIT) as page:
         values = dict(line.rpartition(" ")[::2] for line in page.read().decode().splitlines())
-    return {kind: float(values[name]) for kind, name in (COUNTERS | {"commit": COMMITS}).items()}
+    return {kind: float(values[name]) for kind, name in (COUNTERS | OUTCOMES).items()}
 
 
 def _read_cpu(node: Node) -> Totals:

@@ -72,6 +72,7 @@ def figures(windows: list[Window]) -> dict[str, float]:
         "busiest %": 100 * max(node["cpu"] for node in nodes) / sum(node["cpu"] for node in nodes),
         "shards": windows[-1].shards,
         "leaders": windows[-1].leaders,
+        "lost": sum(node["lead lost"] for node in nodes),
     }
 
 

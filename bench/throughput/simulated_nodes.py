@@ -6,7 +6,7 @@ import subprocess
 from typing import Any, Iterator
 
 from work_costs import BACKGROUND, Costs
-from nodes import COMMITS, COUNTERS, EPSILON, Shape, Totals
+from nodes import COUNTERS, EPSILON, OUTCOMES, Shape, Totals
 from own_processors import PERIOD
 from work import Script
 
@@ -65,7 +65,7 @@ class SimulatedNodes:
         self._ask("wait", seconds=seconds)
 
     def read(self) -> list[Totals]:
-        counters = SIMULATED_COUNTERS | {"commit": COMMITS}
+        counters = SIMULATED_COUNTERS | OUTCOMES
         return [
             dict(zip(counters, node["counters"]), cpu=node["cpu"], on_loop=sum(node["loops"]))
             for node in self._ask("read", counters=list(counters.values()))["nodes"]

@@ -6,7 +6,8 @@
   by-hand    the tables are interleaved in `branch`, and each loop of each node leads a part of it
 
 Each run prints a line for each window of time. Entries, calls, messages, syncs and CPU time are
-those of all nodes for one transaction. "busiest" is one node's share of the CPU time.
+those of all nodes for one transaction. "busiest" is one node's share of the CPU time, and
+"lost" counts the times that a leader has stopped leading.
 """
 
 import argparse
@@ -33,7 +34,7 @@ PLACES = ("simulated", "real")
 BRANCHES, CLIENTS = 30, 32  # For each shard loop of each node.
 # The figures that are printed, and their decimals.
 DECIMALS = {"a second": 0, "entries": 2, "calls": 2, "messages": 2, "syncs": 2, "CPU µs": 0,
-            "busiest %": 0, "shards": 0, "leaders": 0}
+            "busiest %": 0, "shards": 0, "leaders": 0, "lost": 0}
 
 
 def positive(text: str) -> int:
@@ -57,7 +58,8 @@ def parse_flags() -> argparse.Namespace:
     add("--loops", nargs="+", type=positive, default=[1], help="shard loops of a node; default: 1")
     add("--seed", nargs="+", type=positive, default=[1], help="default: 1")
     add("--cores", type=float, default=0.125, help="the quota of a node; default: %(default)s")
-    add("--clients", type=positive, help=f"on each node; default: {CLIENTS} for each loop")
+    add("--clients", nargs="+", type=positive, default=[None],
+        help=f"on each node; default: {CLIENTS} for each loop")
     add("--branches", type=positive, help=f"default: {BRANCHES} for each loop of each node")
     add("--seconds", type=positive, default=90, help="default: %(default)s")
     add("--window", type=positive, default=5, help="the seconds of a line; default: %(default)s")
@@ -83,12 +85,12 @@ def parse_flags() -> argparse.Namespace:
 def list_runs(flags: argparse.Namespace) -> Iterable[Run]:
     # All runs get the load of the most loops, so that their rates can be compared.
     most = max(flags.loops)
-    for work, layout, nodes, loops, seed, where in itertools.product(
-        flags.work, flags.layout, flags.nodes, flags.loops, flags.seed, flags.on
+    for work, layout, nodes, loops, clients, seed, where in itertools.product(
+        flags.work, flags.layout, flags.nodes, flags.loops, flags.clients, flags.seed, flags.on
     ):
         plan = Plan(
             work, layout, Shape(nodes, loops, math.ceil(flags.cores), flags.cores, seed),
-            flags.branches or BRANCHES * nodes * most, flags.clients or CLIENTS * most,
+            flags.branches or BRANCHES * nodes * most, clients or CLIENTS * most,
             flags.seconds, flags.window,
         )
         yield Run(plan, where)
@@ -120,10 +122,11 @@ def summarize(runs: list[Run]) -> None:
     """Prints a line for each run, and the error of each simulated run that has a real twin."""
     labels = [
         f"{run.plan.work} {run.plan.layout} {run.plan.shape.nodes}x{run.plan.shape.loops}"
+        f"x{run.plan.clients}"
         f" seed {run.plan.shape.seed} {run.where}" for run in runs
     ]
     width = max(map(len, labels))
-    print("\nThe last third of each run, with NODESxLOOPS")
+    print("\nThe last third of each run, with NODESxLOOPSxCLIENTS")
     line("", DECIMALS, width)
     for label, run in zip(labels, runs):
         line(label, cells_of(run.ending()), width)

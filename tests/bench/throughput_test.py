@@ -84,6 +84,14 @@ class Simulated(unittest.TestCase):
         self.assertLess(ending["entries"], 1.1)
         self.assertLess(ending["busiest %"], 30)
 
+    def test_ten_times_the_clients_leave_the_rate_and_the_leaders(self):
+        for work in "tenants", "transfers":
+            few, crowd = endings(f"--work {work} --layout by-hand --nodes 3 --clients 16 160"
+                                 " --branches 48 --seconds 3")
+            self.assertGreater(cores_used(few) / (3 * 0.125), 0.9, "the few fill the nodes")
+            self.assertGreater(crowd["a second"], 0.8 * few["a second"], work)
+            self.assertEqual((crowd["leaders"], crowd["lost"]), (3, 0), work)
+
     def test_bad_flags_are_refused(self):
         for flags, complaint in [
             ("--fit", "--fit needs --on real"),
