@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "runtime/base/mix_bits.h"
+
 namespace cluster {
 
 using runtime::NodeId;
@@ -12,13 +14,6 @@ namespace {
 // The block size and the checksum are part of the protocol (docs/formats.md).
 constexpr uint64_t kBlockShards = 128;
 
-// The finalizer of SplitMix64.
-uint64_t Scramble(uint64_t value) {
-  value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9;
-  value = (value ^ (value >> 27)) * 0x94d049bb133111eb;
-  return value ^ (value >> 31);
-}
-
 }  // namespace
 
 DirectoryJournal::DirectoryJournal(Directory known, size_t changes_max)
@@ -28,8 +23,10 @@ DirectoryJournal::DirectoryJournal(Directory known, size_t changes_max)
 
 void DirectoryJournal::Toggle(const ShardRecord& shard) {
   // These numbers alone decide whether a record is news.
-  const uint64_t ranged = Scramble(Scramble(shard.group.value()) + shard.descriptor.generation);
-  sums_[shard.group.value() / kBlockShards] ^= Scramble(ranged + shard.configured_at.value());
+  const uint64_t ranged =
+      runtime::MixBits(runtime::MixBits(shard.group.value()) + shard.descriptor.generation);
+  sums_[shard.group.value() / kBlockShards] ^=
+      runtime::MixBits(ranged + shard.configured_at.value());
 }
 
 void DirectoryJournal::Note(Change change) {

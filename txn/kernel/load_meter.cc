@@ -5,6 +5,8 @@
 #include <chrono>
 #include <cmath>
 
+#include "runtime/base/mix_bits.h"
+
 namespace txn {
 
 using runtime::MonotonicTime;
@@ -28,18 +30,13 @@ constexpr size_t kSampledKeyBytesMax = 128;
 
 double Seconds(runtime::Duration length) { return std::chrono::duration<double>(length).count(); }
 
-// The finalizer of SplitMix64. Requests may follow a periodic pattern, which a sample must not.
-uint64_t Scramble(uint64_t number) {
-  number = (number ^ (number >> 30)) * 0xbf58476d1ce4e5b9;
-  number = (number ^ (number >> 27)) * 0x94d049bb133111eb;
-  return number ^ (number >> 31);
-}
-
 }  // namespace
 
 void LoadMeter::Sample(const TransactionId& id, absl::Span<const Lock> locks) {
   // The choice depends only on the id, so that it holds for all requests of the transaction.
-  if (locks.empty() || Scramble(Scramble(id.sequence) + id.gateway.value()) % stride_ != 0) return;
+  if (locks.empty() ||
+      runtime::MixBits(runtime::MixBits(id.sequence) + id.gateway.value()) % stride_ != 0)
+    return;
   const auto known = std::find_if(samples_.rbegin(), samples_.rend(),
                                   [&id](const Taken& taken) { return taken.id == id; });
   LoadSample* const sample = known == samples_.rend() ? BeginSample(id) : &known->sample;
@@ -47,7 +44,8 @@ void LoadMeter::Sample(const TransactionId& id, absl::Span<const Lock> locks) {
 }
 
 void LoadMeter::Sample(absl::Span<const KeyRange> ranges) {
-  if (ranges.empty() || Scramble(requests_) % stride_ != 0) return;
+  // Requests may follow a periodic pattern, which a sample must not.
+  if (ranges.empty() || runtime::MixBits(requests_) % stride_ != 0) return;
   LoadSample* const sample = BeginSample({});
   for (const KeyRange& range : ranges) AddTouch(range, /*writes=*/false, sample);
 }

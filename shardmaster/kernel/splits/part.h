@@ -11,8 +11,8 @@ struct Part {
   storage::KeySet keys;
   runtime::NodeId node;
   int loop = 0;
-  double share_cut =
-      0;  // The share of the shard's load that uses several parts. All have the same.
+  // The share of the shard's load that uses several parts. All parts have the same.
+  double share_cut = 0;
 
   friend bool operator==(const Part&, const Part&) = default;
 };

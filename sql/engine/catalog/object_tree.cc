@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "runtime/base/mix_bits.h"
+
 namespace sql {
 
 struct ObjectTree::Node {
@@ -15,12 +17,8 @@ struct ObjectTree::Node {
 
   static size_t SizeOf(const Link& tree) { return tree != nullptr ? tree->size : 0; }
 
-  // The finalizer of SplitMix64.
   static uint64_t PriorityOf(const Key& key) {
-    uint64_t bits = key.group * 0x9E3779B97F4A7C15 + key.id.value();
-    bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;
-    bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EB;
-    return bits ^ (bits >> 31);
+    return runtime::MixBits(key.group * 0x9E3779B97F4A7C15 + key.id.value());
   }
   static bool IsAbove(const Key& a, const Key& b) {
     return std::pair(PriorityOf(a), a) > std::pair(PriorityOf(b), b);

@@ -9,6 +9,8 @@
 #include <cmath>
 #include <cstdint>
 
+#include "runtime/base/mix_bits.h"
+
 namespace sql {
 
 class SeededRandom {
@@ -17,8 +19,8 @@ class SeededRandom {
   explicit SeededRandom(double seed) {
     constexpr uint64_t kStep = 0x9E3779B97F4A7C15;
     const auto start = static_cast<uint64_t>(static_cast<int64_t>(seed * (0x1p52 - 1)));
-    first_ = Mixed(start + kStep);
-    second_ = Mixed(start + 2 * kStep);
+    first_ = runtime::MixBits(start + kStep);
+    second_ = runtime::MixBits(start + 2 * kStep);
   }
 
   // Returns a number that is at least 0 and below 1.
@@ -31,12 +33,6 @@ class SeededRandom {
   }
 
  private:
-  static uint64_t Mixed(uint64_t bits) {
-    bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9;
-    bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EB;
-    return bits ^ (bits >> 31);
-  }
-
   uint64_t first_;
   uint64_t second_;
 };

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "absl/strings/string_view.h"
+#include "runtime/base/mix_bits.h"
 
 namespace sql {
 
@@ -28,12 +29,7 @@ inline int CompareReals(double a, double b) {
   return ComparePlain(a, b);
 }
 
-// Spreads neighbouring values over all bits (the finalizer of SplitMix64).
-inline size_t MixBits(uint64_t value) {
-  value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9U;
-  value = (value ^ (value >> 27)) * 0x94d049bb133111ebU;
-  return value ^ (value >> 31);
-}
+using runtime::MixBits;
 
 inline constexpr size_t kHashOfNull = 0;
 inline size_t HashOfBoolean(bool value) { return MixBits(value ? 1 : 2); }

@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/base/check.h"
+#include "runtime/base/mix_bits.h"
 
 namespace workload {
 namespace {
@@ -246,13 +247,8 @@ size_t Search::FirstFitting(size_t event, bool writes) const {
 
 void Search::Flip(size_t step) {
   // SplitMix64 of the step's number.
-  const auto mix = [](uint64_t z) {
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
-    return z ^ (z >> 31);
-  };
-  low_ ^= mix((2 * step + 1) * 0x9e3779b97f4a7c15);
-  high_ ^= mix((2 * step + 2) * 0x9e3779b97f4a7c15);
+  low_ ^= runtime::MixBits((2 * step + 1) * 0x9e3779b97f4a7c15);
+  high_ ^= runtime::MixBits((2 * step + 2) * 0x9e3779b97f4a7c15);
 }
 
 void Search::Place(size_t event, bool forced) {
