@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
 #include "sql/engine/catalog/layout/buckets.h"
 
 namespace sql {
@@ -114,6 +115,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
     const uint32_t buckets = BucketsToSearch(index_, span.prefix.size());
     if (span.low.empty() && span.high.empty() && !span.not_null) {
       for (uint32_t bucket = 0; bucket < buckets; ++bucket) {
+        if (bucket > 0) RETURN_IF_ERROR(runtime::CheckInterrupt());
         for (const Prefix& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix, bucket));
       }
       continue;
@@ -128,6 +130,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
     }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);
     for (uint32_t bucket = 0; bucket < buckets; ++bucket) {
+      if (bucket > 0) RETURN_IF_ERROR(runtime::CheckInterrupt());
       for (const Prefix& prefix : prefixes) {
         txn::KeyRange range = codec_.Between(prefix, low, high, bucket);
         if (!range.empty()) ranges->push_back(std::move(range));
