@@ -39,6 +39,17 @@ class HardStatements(unittest.TestCase):
                 self.node.sql(statement)
         self.assertTrue(self.node.answers())
 
+    def test_a_timeout_during_commit_wait_does_not_fail_the_committed_statement(self):
+        node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1,
+                    clock="fixed:700ms")
+        self.addCleanup(node.end)
+        node.start()
+        node.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE hasty SUPERUSER LOGIN;"
+                 "ALTER ROLE hasty SET statement_timeout = '1100ms'")
+        returned = node.sql("INSERT INTO t SELECT generate_series(1, 400) "
+                            "RETURNING repeat('x', 2000)", "hasty")
+        self.assertEqual(400, returned.count("x" * 2000))
+
     def test_a_timeout_ends_one_long_call(self):
         # Each call would end with another error if it ran to its end.
         for call in (

@@ -225,6 +225,7 @@ void Errand::KeepTimeline(const forward::Reply& reply, bool explains) const {
 }
 
 // Gives the session and its client all that the statement has produced on the other node.
+// It may have committed there, so no cancellation may end this.
 Task<absl::Status> TakeResults(const forward::Reply* reply, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   if (reply->has_committed()) {
@@ -261,7 +262,7 @@ Task<std::optional<absl::Status>> ForwardStatement(Route::Destination destinatio
   if (reply->has_draws()) forward::Decode(reply->draws(), &session);
   if (reply->declined()) co_return std::nullopt;
   errand.KeepTimeline(*reply, std::holds_alternative<syntax::Explain>(statement.statement->node));
-  co_return co_await TakeResults(&*reply, frame, sink);
+  co_return co_await runtime::Shielded(TakeResults(&*reply, frame, sink));
 }
 
 // A replica in this region names its leader when it answers a stale read.

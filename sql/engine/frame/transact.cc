@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
 #include "sql/engine/coordination/held_locks.h"
 #include "sql/engine/frame/diagnosis.h"
 #include "sql/engine/frame/past_reads.h"
@@ -119,6 +120,10 @@ Task<absl::Status> ConfirmResults(const SessionState* session, SqlTransaction* t
   co_return co_await transaction->PassGate(txn::Effect::kRow);
 }
 
+// After a commit, no cancellation may turn the results into an error. This is a coroutine, so that
+// it does nothing before it runs under its shield.
+Task<absl::Status> SendHeld(HeldResults* held) { co_return co_await held->Release(); }
+
 // A step outside a block. Each attempt has a transaction of its own, and commits it. For a guest,
 // the route brings the ids, and the sink holds the results (TX-FORWARD).
 class LoneStep final : public RunningStep {
@@ -193,7 +198,8 @@ Task<absl::Status> LoneStep::Try() {
       is_over_ = true;
       state.settings.Commit();
       traced().StopTracing();
-      co_return co_await held.Release();
+      co_return co_await (state.request.lasting ? runtime::Shielded(SendHeld(&held))
+                                                : held.Release());
     }
     if (caller().notices().size() > notices) co_await ConfirmNotices(&transaction, status);
     if (!Fail(status, held.seen())) co_return status;
