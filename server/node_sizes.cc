@@ -28,6 +28,12 @@ absl::Status CheckFlagRange(absl::string_view flag, std::optional<int> value, in
       absl::StrCat(flag, " must be from ", min, " to ", max, unit, ", not ", *value));
 }
 
+int64_t OwnMbWithoutCache(const NodeSizes& sizes) {
+  constexpr int64_t kEmptyNodeMb = 64;
+  // A store has two write buffers, and during a load their logs.
+  return kEmptyNodeMb + (int64_t{4} * sizes.write_buffer_mb * sizes.shard_loops);
+}
+
 }  // namespace
 
 absl::Status CheckSizeFlags(const SizeFlags& flags) {
@@ -70,6 +76,12 @@ NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags) {
   // A larger memtable means fewer compactions, but a longer replay after a crash.
   const auto buffer = static_cast<unsigned>(std::clamp(machine.memory_mb / 1024, 16, 64));
   sizes.write_buffer_mb = flags.write_buffer.value_or(static_cast<int>(std::bit_floor(buffer)));
+  // The caches never shrink, so they must leave the sessions some room below exhaustion.
+  const size_t own_max =
+      runtime::MemoryMarks::For(static_cast<size_t>(machine.memory_mb) << 20, 0).exhausted / 5 * 4;
+  const int64_t room_mb = static_cast<int64_t>(own_max >> 20) - OwnMbWithoutCache(sizes);
+  sizes.cache_mb = static_cast<int>(
+      std::min<int64_t>(sizes.cache_mb, std::max<int64_t>({room_mb, machine.memory_mb / 8, 1})));
   // A table beyond a fifth of the descriptors keeps its index, but is opened again for each read.
   const int fitting = std::min(machine.descriptors / 5, machine.memory_mb / 16 * kOpenTablesPerMb);
   sizes.open_files = flags.open_files.value_or(std::clamp(fitting, 1000, kOpenFilesMax));
@@ -78,10 +90,7 @@ NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags) {
 
 runtime::MemoryMarks ChooseMemoryMarks(const MachineShare& machine, const NodeSizes& sizes,
                                        size_t nodes) {
-  constexpr int64_t kEmptyNodeMb = 64;
-  // A store has two write buffers, and during a load their logs.
-  const int64_t own_mb =
-      kEmptyNodeMb + sizes.cache_mb + (int64_t{4} * sizes.write_buffer_mb * sizes.shard_loops);
+  const int64_t own_mb = OwnMbWithoutCache(sizes) + sizes.cache_mb;
   const auto bytes = [nodes](int64_t mb) { return (nodes * static_cast<size_t>(mb)) << 20; };
   return runtime::MemoryMarks::For(bytes(machine.memory_mb), bytes(own_mb));
 }

@@ -384,6 +384,12 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
                       " SQL connections, not ", options_.max_connections,
                       ". Raise it (ulimit -Hn, or LimitNOFILE of systemd)."));
   }
+  if (options_.sizes.cache > sizes_.cache_mb) {
+    warn("server.little_memory",
+         absl::StrCat("--cache ", *options_.sizes.cache,
+                      " would leave the sessions no memory, so the cache gets only ",
+                      sizes_.cache_mb, " MB."));
+  }
   if (const int limit = ShareOfMachine(options_).memory_mb; sizes_.memory_mb() > limit) {
     warn("server.little_memory",
          absl::StrCat("--sql-memory, --cache and the write buffers may take ", sizes_.memory_mb(),

@@ -206,6 +206,22 @@ class Some(Crowd):
         for client in (await self.all_pass(self.open_cursor, 200)).values():
             self.assertEqual("28001", await client.ask("FETCH c"))
 
+    async def test_long_strings_in_each_spelling(self):
+        client, long = await self.connect(), "x y " * 1_625_000
+        for text in (f"$${long}$$", f"$a${long}$a$", f"-- it's\n'{long}'", f"/* ' */ '{long}'",
+                     f"E'\\'{long[1:]}'"):
+            self.assertEqual(str(len(long)), await client.ask(f"SELECT length({text})"))
+
+    async def test_long_statements_that_wait_do_not_hold_up_the_holder_of_their_lock(self):
+        holder, long = await self.connect(), "x" * 600_000
+        await holder.ask("SET idle_in_transaction_session_timeout = '20s';"
+                         "BEGIN; UPDATE t SET v = '' WHERE id = 1")
+        waiting = [asyncio.create_task(client.ask(f"UPDATE t SET v = '{long}' WHERE id = 1"))
+                   for client in [await self.connect() for _ in range(18)]]
+        await asyncio.sleep(2)
+        await holder.ask(f"INSERT INTO t VALUES (0, '{long}'); COMMIT")
+        await asyncio.gather(*waiting)
+
     async def test_one_large_value(self):
         client = await self.connect()
         self.assertEqual("100000000", await client.ask("SELECT length(repeat('x', 100000000))"))

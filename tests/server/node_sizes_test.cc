@@ -29,6 +29,13 @@ TEST(NodeSizesTest, ALargeMachineIsUsed) {
   EXPECT_EQ(sizes.open_files, 50'000);
 }
 
+TEST(NodeSizesTest, TheCacheLeavesTheSessionsRoom) {
+  MachineShare machine = kSmallContainer;
+  machine.memory_mb = 512;
+  EXPECT_EQ(ChooseSizes(machine, {.cache = 150}).cache_mb, 150);
+  EXPECT_EQ(ChooseSizes(machine, {.cache = 320}).cache_mb, 199);
+}
+
 TEST(NodeSizesTest, FlagsOverrideTheMachine) {
   const NodeSizes sizes = ChooseSizes(
       kLargeMachine,

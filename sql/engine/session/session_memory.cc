@@ -165,7 +165,8 @@ void SessionMemory::NoteAllocated(size_t bytes) {
   if (scope_ == nullptr) return;
   if (becomes_large) NoteLarge();
   // Work without a statement only prepares one, or commits.
-  if (is_overdrawn && (session_.is_guest || (statement_ != nullptr && !IsExempt())))
+  if (is_overdrawn &&
+      (session_.is_guest || (statement_ != nullptr && !NeedsNoMemory(session_, *statement_))))
     Refuse().IgnoreError();
 }
 

@@ -1,6 +1,7 @@
 #include "sql/engine/wire/client_channel.h"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -26,6 +27,9 @@ Task<absl::Status> AwaitSent(runtime::Event* sent) { co_return co_await sent->Wa
 constexpr size_t kReadBytesMax = 65536;
 // Even while memory is tight, a message up to this size is read without a claim.
 constexpr size_t kUnclaimedBytesMax = 8 << 10;
+
+// By this time after its arrival, a message has been parsed.
+constexpr runtime::Duration kMessageSettlesAfter = std::chrono::milliseconds(500);
 
 // A message is copied twice. A text also becomes trees, and a very long one claims those itself.
 size_t MemoryForMessage(size_t bytes) {
@@ -66,12 +70,16 @@ Task<absl::StatusOr<StartupPacket>> ClientChannel::NextStartupPacket() {
 
 absl::StatusOr<std::optional<ClientMessage>> ClientChannel::NextBuffered() {
   RETURN_IF_ERROR(status_);
-  if (claim_.held() && !claim_is_for_next_) claim_.Release();
+  if (claim_.held() && !claim_is_for_next_) {
+    claim_.Release();
+    if (settling_.running()) settling_.Stop();
+  }
   lacks_claim_ = LacksClaim();
   if (lacks_claim_) return std::nullopt;
   absl::StatusOr<std::optional<ClientMessage>> message = in_.Next();
   if (!message.ok()) End(message.status()).IgnoreError();
-  if (message.ok() && message->has_value()) claim_is_for_next_ = false;
+  if (message.ok() && message->has_value() && std::exchange(claim_is_for_next_, false))
+    runtime::Executor::Current().StartTimer(settling_, runtime::Now() + kMessageSettlesAfter);
   return message;
 }
 

@@ -21,6 +21,7 @@
 #include "runtime/base/time.h"
 #include "runtime/tasks/cancel_scope.h"
 #include "runtime/tasks/event.h"
+#include "runtime/tasks/executor.h"
 #include "runtime/tasks/task.h"
 #include "runtime/world/byte_stream.h"
 #include "sql/engine/types/error.h"
@@ -95,7 +96,17 @@ class ClientChannel {
   runtime::ByteStream& stream_;
   runtime::CancelScope* connection_;
   MessageBuffer in_;
+  // It stops counting the claim's bytes once the gauge shows them. Otherwise statements that wait
+  // for a lock could keep the lock's holder from sending its next one.
+  struct Settling final : runtime::Timer {
+    explicit Settling(runtime::MemoryClaim* settled) : claim(*settled) {}
+    void Fire() override { claim.Settle(); }
+
+    runtime::MemoryClaim& claim;
+  };
+
   runtime::MemoryClaim claim_;
+  Settling settling_{&claim_};
   bool claim_is_for_next_ = false;
   bool lacks_claim_ = false;  // NextBuffered() has held a message back for it.
   std::optional<runtime::MonotonicTime> claim_deadline_;
