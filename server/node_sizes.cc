@@ -88,6 +88,22 @@ NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags) {
   return sizes;
 }
 
+std::vector<std::string> WarningsOfSizes(const MachineShare& machine, const SizeFlags& flags) {
+  const NodeSizes sizes = ChooseSizes(machine, flags);
+  std::vector<std::string> warnings;
+  if (flags.cache > sizes.cache_mb) {
+    warnings.push_back(absl::StrCat("--cache ", *flags.cache,
+                                    " would leave the sessions no memory, so the cache gets only ",
+                                    sizes.cache_mb, " MB."));
+  }
+  if (sizes.memory_mb() > machine.memory_mb) {
+    warnings.push_back(absl::StrCat("--sql-memory, --cache and the write buffers may take ",
+                                    sizes.memory_mb(), " MB, but the node has only ",
+                                    machine.memory_mb, " MB, so it may get killed. Lower them."));
+  }
+  return warnings;
+}
+
 runtime::MemoryMarks ChooseMemoryMarks(const MachineShare& machine, const NodeSizes& sizes,
                                        size_t nodes) {
   const int64_t own_mb = OwnMbWithoutCache(sizes) + sizes.cache_mb;

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "runtime/admission/memory_gauge.h"
@@ -44,6 +46,8 @@ struct NodeSizes {
   int64_t memory_mb() const;
 };
 NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags);
+// Returns a sentence for each way in which the flags do not fit the machine's memory.
+std::vector<std::string> WarningsOfSizes(const MachineShare& machine, const SizeFlags& flags);
 // Returns the marks for a process with this number of such nodes.
 runtime::MemoryMarks ChooseMemoryMarks(const MachineShare& machine, const NodeSizes& sizes,
                                        size_t nodes);

@@ -384,18 +384,8 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
                       " SQL connections, not ", options_.max_connections,
                       ". Raise it (ulimit -Hn, or LimitNOFILE of systemd)."));
   }
-  if (options_.sizes.cache > sizes_.cache_mb) {
-    warn("server.little_memory",
-         absl::StrCat("--cache ", *options_.sizes.cache,
-                      " would leave the sessions no memory, so the cache gets only ",
-                      sizes_.cache_mb, " MB."));
-  }
-  if (const int limit = ShareOfMachine(options_).memory_mb; sizes_.memory_mb() > limit) {
-    warn("server.little_memory",
-         absl::StrCat("--sql-memory, --cache and the write buffers may take ", sizes_.memory_mb(),
-                      " MB, but the node has only ", limit,
-                      " MB, so it may get killed. Lower them."));
-  }
+  for (const std::string& text : WarningsOfSizes(ShareOfMachine(options_), options_.sizes))
+    warn("server.little_memory", text);
   world_->log().Write(runtime::Severity::kInfo, "server.resources",
                       {{"cores", real::CoreCount()},
                        {"sql_loops", sizes_.sql_loops},

@@ -34,6 +34,8 @@ TEST(NodeSizesTest, TheCacheLeavesTheSessionsRoom) {
   machine.memory_mb = 512;
   EXPECT_EQ(ChooseSizes(machine, {.cache = 150}).cache_mb, 150);
   EXPECT_EQ(ChooseSizes(machine, {.cache = 320}).cache_mb, 199);
+  EXPECT_EQ(WarningsOfSizes(machine, {.cache = 150}).size(), 0U);
+  EXPECT_EQ(WarningsOfSizes(machine, {.cache = 320}).size(), 1U);
 }
 
 TEST(NodeSizesTest, FlagsOverrideTheMachine) {
