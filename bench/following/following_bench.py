@@ -98,7 +98,8 @@ def record(report: Report, rounds: list[tuple[Cost, Cost]], transactions: int) -
     report.record("CPU time of a transaction", statistics.median(ours), "µs",
                   at_most=round(statistics.median(theirs)),
                   against=("PostgreSQL", statistics.median(theirs)))
-    worst = max(range(len(rounds)), key=lambda index: ours[index] / theirs[index])
+    ratios = [own / other for own, other in zip(ours, theirs, strict=True)]
+    worst = ratios.index(max(ratios))
     report.record("the same in the worst round", ours[worst], "µs",
                   against=("PostgreSQL", theirs[worst]))
     their_rate, our_rate = (statistics.median(transactions / cost.seconds for cost in side)

@@ -57,7 +57,7 @@ class Client:
                 break
         if error:
             raise error
-        return row and row[6:6 + max(0, struct.unpack("!i", row[2:6])[0])].decode()
+        return row[6:6 + max(0, struct.unpack("!i", row[2:6])[0])].decode() if row else None
 
     async def ask(self, text: str) -> str | None:
         await self.send(message(b"Q", text.encode() + b"\0"))

@@ -114,7 +114,7 @@ Key IndexCodec::MakeKey(size_t count, Values values, Key&& begin, uint32_t bucke
     if (i + 1 == hashed_columns_) hashed_end = key.key().size();
   }
   Key made = key.Take();
-  if (hashed_end > 0) ChooseBucket(buckets_, prefix_.size(), hashed_end, &made);
+  if (buckets_ > 0 && hashed_end > 0) ChooseBucket(buckets_, prefix_.size(), hashed_end, &made);
   return made;
 }
 
