@@ -216,7 +216,8 @@ class Some(Crowd):
         holder, long = await self.connect(), "x" * 600_000
         await holder.ask("SET idle_in_transaction_session_timeout = '20s';"
                          "BEGIN; UPDATE t SET v = '' WHERE id = 1")
-        waiting = [asyncio.create_task(client.ask(f"UPDATE t SET v = '{long}' WHERE id = 1"))
+        update = f"UPDATE t SET v = md5(v || '{long}') WHERE id = 1"
+        waiting = [asyncio.create_task(client.ask(update))
                    for client in [await self.connect() for _ in range(18)]]
         await asyncio.sleep(2)
         await holder.ask(f"INSERT INTO t VALUES (0, '{long}'); COMMIT")
