@@ -10,7 +10,8 @@ add_floor(
           session_loops.cc probation.cc closed_front.cc
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
-          monitor/statement_views.cc sharding/placement_builtins.cc readiness.cc
+          monitor/statement_views.cc sharding/local_tables.cc sharding/placement_builtins.cc
+          readiness.cc
           debug/node_reports.cc debug/redaction.cc disk_space.cc disk_wait.cc
           cluster_time.cc feature_list.cc node_logins.cc
           sharding/recovered_tables.cc sharding/shard_functions.cc sharding/shards_of_tables.cc

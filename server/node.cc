@@ -18,6 +18,7 @@
 #include "runtime/world/world.h"
 #include "server/cluster_time.h"
 #include "server/region_view.h"
+#include "server/sharding/local_tables.h"
 #include "server/sharding/table_wishes.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/exec/scan/scan_program.h"
@@ -193,7 +194,8 @@ Task<absl::Status> Node::Open() {
   }
   scope_.Spawn(FoundMissing());
   sql::LoopShared& database = front_.database().core();
-  scope_.Spawn(PassOnLocalReads(&database.catalogs(), &loops_));
+  scope_.Spawn(PassOnLocalReads(&database.catalogs(), &master_, &loops_,
+                                GatewaysOfSessions(front_.session_databases())));
   if (database.schema_lease() != nullptr && !options_.self.region.empty()) {
     database.schema_lease()->WatchRegion(ViewFromRegion(options_.self.region, &directory_));
   }

@@ -1,19 +1,11 @@
 #include "server/region_view.h"
 
 #include <algorithm>
-#include <chrono>
-#include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
-
-#include "runtime/tasks/sleep.h"
-#include "sql/engine/catalog/layout/local_reads.h"
 
 namespace server {
 namespace {
-
-constexpr runtime::Duration kPassOnEvery = std::chrono::milliseconds(500);
 
 bool VotesInside(cluster::ShardDirectory* directory, const std::string& region,
                  const storage::KeyRange& range) {
@@ -42,24 +34,6 @@ sql::RegionView ViewFromRegion(std::string region, cluster::ShardDirectory* dire
   return {.region = region,
           .has_other_regions = has_other_regions,
           .votes_inside = std::bind_front(VotesInside, directory, region)};
-}
-
-runtime::Task<void> PassOnLocalReads(sql::VersionedCatalog* catalogs, cluster::ShardLoops* loops) {
-  uint64_t version = 0;
-  std::vector<storage::KeyRange> ranges;
-  while ((co_await runtime::SleepFor(kPassOnEvery)).ok()) {
-    const std::shared_ptr<const sql::Catalog> catalog = catalogs->LastKnown();
-    const bool had_none = ranges.empty();
-    if (std::exchange(version, catalog->version()) != catalog->version()) {
-      ranges = sql::RangesWithLocalReads(*catalog);
-    }
-    if (had_none && ranges.empty()) continue;
-    // Unchanged ranges are passed on too, because a loop may have opened since.
-    co_await loops->OnEach([&ranges](cluster::ShardLoop* loop) {
-      loop->shards().SetLocalReads(ranges);
-      return true;
-    });
-  }
 }
 
 }  // namespace server

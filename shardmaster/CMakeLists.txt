@@ -20,6 +20,7 @@ add_floor(
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc
+    kernel/splits/common_tables.cc
     kernel/splits/cut.cc
     kernel/splits/halves.cc
     kernel/splits/load_splits.cc

@@ -75,20 +75,22 @@ NodeLoad EstimateLoad(const Picture& picture, NodeId node) {
 }
 
 struct Plan {
-  std::vector<Order> orders;
-  std::map<GroupId, NodeId> leaders;  // Only the shards that have an order are listed.
+  std::vector<Order> orders = {};
+  std::map<GroupId, NodeId> leaders = {};  // Only the shards that have an order are listed.
   KnownLoads loads;
   SplitTrials trials;
+  CommonTables common_judge;
+  std::vector<uint64_t> common = {};
   bool awaits_copy = false;  // A read-only replica is filling, and no order will report its end.
 };
 
-Plan MakePlan(Picture picture, KnownLoads loads, SplitTrials trials, MonotonicTime now) {
-  loads.Complete(&picture);
-  trials.Review(now, &picture);
-  Plan plan{.orders = Decide(picture),
-            .leaders = {},
-            .loads = std::move(loads),
-            .trials = std::move(trials)};
+// `plan` comes with the memory of the earlier rounds.
+Plan MakePlan(Picture picture, Plan plan, MonotonicTime now) {
+  plan.loads.Complete(&picture);
+  plan.trials.Review(now, &picture);
+  plan.orders = plan.common_judge.Review(now, &picture);
+  for (Order& order : Decide(picture)) plan.orders.push_back(std::move(order));
+  plan.common = CommonTables::After(picture, plan.orders);
   plan.trials.Begin(now, picture, plan.orders);
   for (const Order& order : plan.orders) plan.leaders.try_emplace(order.group);
   for (const Picture::Shard& shard : picture.shards) {
@@ -122,7 +124,11 @@ void ShardMaster::Start(const cluster::ShardLoops* loops, WishSource wishes,
   wish_source_ = std::move(wishes);
   answering_ = runtime::Serve<wire::HealthRequest, wire::HealthReply>(
       &world_.network(), cluster::kHealth, &runtime::Executor::Current(),
-      [this](NodeId, const wire::HealthRequest& request) { return Answer(request.with_load()); });
+      [this](NodeId, const wire::HealthRequest& request) {
+        if (request.has_common() && !AtWork())
+          common_.assign(request.common().ids().begin(), request.common().ids().end());
+        return Answer(request.with_load());
+      });
   scope_.Spawn(GaugeNode(&meter_, std::move(clients), options_.processor_time));
   scope_.Spawn(Work());
   scope_.Spawn(Beat());
@@ -155,6 +161,7 @@ Task<void> ShardMaster::Work() {
       under_way_.clear();
       loads_ = {};
       trials_ = {};
+      common_judge_ = {};
     } else if (!co_await LookAfterAll()) {
       pause = options_.look_every;
     }
@@ -190,10 +197,15 @@ Task<bool> ShardMaster::LookAfterAll() {
   // After an error, the next round finds the same work again.
   (co_await ForgetCuts(picture->obsolete_cuts)).IgnoreError();
   (co_await BridgeGap(&*picture)).IgnoreError();
-  Plan plan = co_await OffLoop([seen = *std::move(picture), loads = std::move(loads_),
-                                trials = std::move(trials_), now = Now()]() mutable {
-    return MakePlan(std::move(seen), std::move(loads), std::move(trials), now);
-  });
+  Plan plan{.loads = std::move(loads_),
+            .trials = std::move(trials_),
+            .common_judge = std::move(common_judge_)};
+  plan =
+      co_await OffLoop([seen = *std::move(picture), plan = std::move(plan), now = Now()]() mutable {
+        return MakePlan(std::move(seen), std::move(plan), now);
+      });
+  common_judge_ = std::move(plan.common_judge);
+  common_ = std::move(plan.common);
   loads_ = std::move(plan.loads);
   trials_ = std::move(plan.trials);
   const bool something = !plan.orders.empty() || plan.awaits_copy;
@@ -335,9 +347,11 @@ Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
   if (order.kind == Order::Kind::kSplit) {
     CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order.at, ToOrigin(order)));
   }
-  CO_RETURN_IF_ERROR((co_await runtime::Call(&world_.network(), cluster::kChange, leader,
-                                             ToRequest(order), options_.change_timeout))
-                         .status());
+  if (order.tables.empty()) {
+    CO_RETURN_IF_ERROR((co_await runtime::Call(&world_.network(), cluster::kChange, leader,
+                                               ToRequest(order), options_.change_timeout))
+                           .status());
+  }
   world_.log().Write(runtime::Severity::kInfo, "server.order_done",
                      {{"order", operation.order()}, {"reason", operation.reason()}});
   operation.set_ended(world_.clocks().Realtime().nanoseconds());
@@ -488,6 +502,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   picture.roles = world_.level().Allows(runtime::feature::kMemberRoles);
   picture.range_sets = world_.level().Allows(runtime::feature::kRangeSets);
   picture.splits_into_sets = world_.level().Allows(runtime::feature::kSplitsIntoSets);
+  picture.common = common_;
   co_await AddNodeLoads(&picture);
   co_await AddSamples(&picture);
   AddWants(wishes, std::move(ranges), world_.clocks().Realtime(), &picture);
@@ -514,9 +529,11 @@ Task<void> ShardMaster::Beat() {
 }
 
 Task<void> ShardMaster::AskHealth(NodeId node) {
+  wire::HealthRequest request;
+  request.mutable_common()->mutable_ids()->Assign(common_.begin(), common_.end());
   // The long timeout lets the detector learn a slow node's response times.
   const absl::StatusOr<wire::HealthReply> reply =
-      co_await runtime::Call(&world_.network(), cluster::kHealth, node, wire::HealthRequest(),
+      co_await runtime::Call(&world_.network(), cluster::kHealth, node, std::move(request),
                              10 * options_.beat_every, runtime::Lane::kShared);
   const auto health = health_.find(node);
   if (health == health_.end()) co_return;

@@ -15,6 +15,7 @@
 #define SHARDMASTER_MASTER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -35,6 +36,7 @@
 #include "shardmaster/kernel/known_loads.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
+#include "shardmaster/kernel/splits/common_tables.h"
 #include "shardmaster/kernel/splits/trials.h"
 #include "shardmaster/master_rows.h"
 #include "shardmaster/node_gauge.h"
@@ -98,6 +100,8 @@ class ShardMaster {
   // Removes the node permanently. Its replicas are then rebuilt on other nodes.
   runtime::Task<absl::Status> RemoveNode(runtime::NodeId node);
   MasterRows& rows() { return rows_; }
+  // The ids of the tables to which the active master has given local reads, sorted (SH-COMMON).
+  const std::vector<uint64_t>& common_tables() const { return common_; }
 
  private:
   // An order that is running or was recently refused.
@@ -158,6 +162,8 @@ class ShardMaster {
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;
   SplitTrials trials_;
+  CommonTables common_judge_;
+  std::vector<uint64_t> common_;
   NodeMeter meter_;
   runtime::Event news_;  // Set when a replica is added or promoted, and when a load begins.
   std::map<runtime::NodeId, Health> health_;  // Collected since this master became active.

@@ -24,6 +24,9 @@ wire::ChangeRequest::Kind Encode(Order::Kind kind) {
       return wire::ChangeRequest::DIVIDE;
     case Order::Kind::kUnite:
       return wire::ChangeRequest::UNITE;
+    case Order::Kind::kBeginLocalReads:
+    case Order::Kind::kEndLocalReads:
+      break;  // No leader gets these.
   }
   return wire::ChangeRequest::LEAD;
 }
@@ -88,6 +91,11 @@ void Encode(const NodeLoad& load, wire::NodeLoad* out) {
     one->set_second(pair.second.value());
     one->set_minute(pair.minute);
   }
+  for (const auto& [group, reads] : load.local_reads) {
+    wire::NodeLoad::Use* const one = out->add_local_reads();
+    one->set_group(group.value());
+    one->set_recent(reads);
+  }
 }
 
 NodeLoad Decode(const wire::NodeLoad& in) {
@@ -101,6 +109,8 @@ NodeLoad Decode(const wire::NodeLoad& in) {
   for (const wire::NodeLoad::Pair& pair : in.pairs()) {
     load.pairs.push_back({GroupId(pair.first()), GroupId(pair.second()), pair.minute()});
   }
+  for (const wire::NodeLoad::Use& use : in.local_reads())
+    load.local_reads[GroupId(use.group())] = use.recent();
   return load;
 }
 

@@ -27,6 +27,7 @@ constexpr double kRisingShare = 0.25;
 
 void NodeMeter::Add(const txn::ShardUses& uses) {
   for (const auto& [group, count] : uses.transactions) shards_[group].current += count;
+  for (const auto& [group, count] : uses.local_reads) local_reads_[group] += count;
   for (const auto& [pair, count] : uses.together) {
     if (pairs_.size() < txn::ShardUses::kPairsMax || pairs_.contains(pair)) pairs_[pair] += count;
   }
@@ -54,6 +55,8 @@ void NodeMeter::AgeUses() {
     if (recent >= std::max(kEvidenceMin, kRisingShare * shard.minute)) rising_ = true;
   }
   std::erase_if(shards_, [](const auto& one) { return one.second.silent_ticks >= kMinuteTicks; });
+  for (auto& [group, reads] : local_reads_) reads *= 1 - 1.0 / kRecentTicks;
+  std::erase_if(local_reads_, [](const auto& one) { return one.second < 0.5; });
   for (auto& [pair, minute] : pairs_) minute *= kKept;
   std::erase_if(pairs_, [this](const auto& one) {
     return one.second < 0.5 || !shards_.contains(one.first.first) ||
@@ -87,6 +90,8 @@ NodeLoad NodeMeter::Load() const {
                          .seconds = static_cast<double>(shard.active_ticks) / kTicksPerSecond});
   }
   for (const auto& [pair, minute] : pairs_) load.pairs.push_back({pair.first, pair.second, minute});
+  for (const auto& [group, reads] : local_reads_)
+    load.local_reads[group] = reads * kTicksPerSecond / kRecentTicks;
   return load;
 }
 

@@ -54,6 +54,7 @@ class NodeMeter {
   int64_t ticks_ = 0;
   std::map<storage::GroupId, Shard> shards_;
   std::map<txn::ShardUses::Pair, double> pairs_;
+  std::map<storage::GroupId, double> local_reads_;  // Those of about the last ten seconds.
   bool rising_ = false;
 
   double cpu_ = 0;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "shardmaster/kernel/sizes.h"
 #include "shardmaster/keys_in_use.h"
 #include "storage/key_space.h"
 
@@ -69,6 +70,18 @@ void AddSystemEnd(const KeysInUse& used, Picture* picture) {
   picture->cuts.push_back(end);
   const storage::KeyRange tables{end, picture->shards.front().keys.span().end};
   if (!tables.empty() && used.Overlaps(tables)) picture->system_end = end;
+}
+
+// A table that was dropped, or for which a user has wishes, is no longer a common table.
+void KeepCommonTablesApart(const KeysInUse& used, Picture* picture) {
+  std::erase_if(picture->common, [&](uint64_t table) {
+    return !used.Overlaps(storage::IdRange(table)) || HasWishes(*picture, table);
+  });
+  for (const uint64_t table : picture->common) {
+    const storage::KeyRange range = storage::IdRange(table);
+    picture->edges.insert(picture->edges.end(), {range.start, range.end});
+  }
+  std::ranges::sort(picture->edges);
 }
 
 // The hold was stamped by another node's clock, so it may lie in the future.
@@ -140,6 +153,7 @@ void AddWants(const wire::ShardWishes& wishes, RangeWishes ranges, runtime::Time
   std::ranges::sort(picture->due_cuts);
   std::sort(cuts.begin(), cuts.end());
   cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
+  KeepCommonTablesApart(used, picture);
 }
 
 }  // namespace shardmaster

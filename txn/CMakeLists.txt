@@ -16,7 +16,8 @@ add_floor(
           gateway/shortcuts/parallel_scans.cc gateway/shortcuts/promised_reads.cc
           gateway/shortcuts/read_ahead.cc gateway/shortcuts/read_checker.cc
           gateway/snapshots/nearest.cc gateway/snapshots/newest_nearby.cc
-          gateway/snapshots/page_spreader.cc gateway/snapshots/range_reader.cc
+          gateway/snapshots/page_spreader.cc gateway/snapshots/promised_rows.cc
+          gateway/snapshots/range_reader.cc
           gateway/snapshots/replica_caller.cc gateway/snapshots/snapshot_reads.cc
           gateway/timeline.cc gateway/transaction.cc gateway/writes/page_maker.cc
           gateway/writes/part_cutter.cc gateway/writes/part_sender.cc

@@ -47,6 +47,15 @@ class Nodes(Protocol):
     def load(self, node: int, clients: int, script: Script) -> None:
         """Starts clients that run the script without a pause."""
 
+    def load_warehouses(self, warehouses: int, shards: int) -> None:
+        """Creates and fills the tables of TPC-C. They are plain if `shards` is 0."""
+
+    def enter_orders(self, node: int, clients: int, homes: tuple[int, int]) -> None:
+        """Starts clients of TPC-C, whose home warehouses are in a range with both its ends."""
+
+    def check_warehouses(self) -> None:
+        """Checks the consistency conditions of TPC-C."""
+
     def now(self) -> float:
         """Returns the seconds on the cluster's clock."""
 

@@ -1,4 +1,4 @@
-"""A cluster of node processes on this machine, with pgbench as its clients."""
+"""A cluster of node processes on this machine, with pgbench or `isochron tpcc` as clients."""
 
 import contextlib
 import subprocess
@@ -11,7 +11,7 @@ from typing import Iterator
 from node_process import LIMIT, Node, start_cluster
 from nodes import COUNTERS, EPSILON, OUTCOMES, ZONES, Shape, Totals
 from own_processors import OwnProcessors
-from work import Script
+from work import CUSTOMERS, ITEMS, Script
 
 LOOP_THREADS = ("loop", "sessions")
 # The master gives no leader to a node whose machine has no idle time. Here that would depend on the
@@ -40,6 +40,7 @@ def _read_cpu(node: Node) -> Totals:
 
 class RealNodes:
     def __init__(self, isochron: str, folder: str, shape: Shape) -> None:
+        self._isochron = isochron
         self._folder = Path(folder)
         self._shape = shape
         self._nodes = [
@@ -77,6 +78,32 @@ class RealNodes:
                 ],
                 stdout=out, stderr=out,
             )
+
+    def _tpcc(self, node: int, *arguments: object) -> list[str]:
+        server = self._nodes[node - 1]
+        return [self._isochron, "tpcc", f"{server.host}:{server.sql_port}", *map(str, arguments)]
+
+    def _run_tpcc(self, *arguments: object) -> None:
+        done = subprocess.run(self._tpcc(1, *arguments), capture_output=True, text=True)
+        if done.returncode != 0:
+            raise RuntimeError(f"isochron tpcc has failed:\n{done.stdout}{done.stderr}")
+
+    def load_warehouses(self, warehouses: int, shards: int) -> None:
+        self._run_tpcc(
+            "load", "--warehouses", warehouses, "--items", ITEMS, "--customers", CUSTOMERS,
+            "--shards", shards,
+        )
+
+    def enter_orders(self, node: int, clients: int, homes: tuple[int, int]) -> None:
+        command = self._tpcc(
+            node, "run", "--clients", clients, "--homes", *homes, "--duration", "86400s"
+        )
+        output = self._folder / f"clients{node}.log"
+        with output.open("wb") as out:
+            self._clients[output] = subprocess.Popen(command, stdout=out, stderr=out)
+
+    def check_warehouses(self) -> None:
+        self._run_tpcc("check")
 
     def now(self) -> float:
         return time.monotonic()

@@ -93,11 +93,37 @@ class _Meter:
                 for old, new in zip(before, self._before)]
 
 
+def _set_up(nodes: Nodes, plan: Plan) -> None:
+    parts = plan.shape.nodes * plan.shape.loops
+    if plan.work == "tpcc":
+        nodes.load_warehouses(plan.branches, parts if plan.layout == "by-hand" else 0)
+        return
+    more = work.SERIAL_TABLES if plan.work == "serial" else []
+    for statement in work.setup(plan.layout, plan.branches, parts) + more:
+        nodes.sql(statement)
+
+
+def _add_clients(nodes: Nodes, plan: Plan, node: int) -> None:
+    count = plan.shape.nodes
+    if plan.work == "tpcc":
+        nodes.enter_orders(node, plan.clients, work.share(plan.branches, node - 1, count))
+    else:
+        nodes.load(node, plan.clients, work.script(plan.work, plan.branches, node, count))
+
+
+def _check(nodes: Nodes, plan: Plan) -> None:
+    if plan.work == "tpcc":
+        nodes.check_warehouses()
+        return
+    [sums] = nodes.sql(work.SUMS)
+    if len(set(sums)) != 1:
+        raise RuntimeError(f"the sums of branches, tellers, accounts and history differ: {sums}")
+
+
 def measure(nodes: Nodes, run: Run, show: Callable[[Window], None]) -> None:
     """Fills `run`, and shows each window at its end. Raises RuntimeError if money is lost."""
     plan, shape = run.plan, run.plan.shape
-    for statement in work.setup(plan.layout, plan.branches, shape.nodes * shape.loops):
-        nodes.sql(statement)
+    _set_up(nodes, plan)
     if plan.layout == "by-hand":
         place(nodes, shape)
     nodes.limit()
@@ -107,7 +133,7 @@ def measure(nodes: Nodes, run: Run, show: Callable[[Window], None]) -> None:
     meter = _Meter(nodes)
     began, [[since]] = nodes.now(), nodes.sql("SELECT now()")
     for node in range(1, shape.nodes + 1):
-        nodes.load(node, plan.clients, work.script(plan.work, plan.branches, node, shape.nodes))
+        _add_clients(nodes, plan, node)
     for end in range(plan.window, plan.seconds + 1, plan.window):
         added = meter.take(began + end)
         [[shards, leaders]] = nodes.sql(work.SHARDS_AND_LEADERS)
@@ -119,6 +145,4 @@ def measure(nodes: Nodes, run: Run, show: Callable[[Window], None]) -> None:
         " || '): ' || reason FROM isochron.operations"
         f" WHERE began >= '{since}' ORDER BY began"
     )]
-    [sums] = nodes.sql(work.SUMS)
-    if len(set(sums)) != 1:
-        raise RuntimeError(f"the sums of branches, tellers, accounts and history differ: {sums}")
+    _check(nodes, plan)

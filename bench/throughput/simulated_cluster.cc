@@ -21,6 +21,7 @@
 namespace {
 
 using simulation::LoadedCluster;
+using simulation::OrderEntry;
 using Json = nlohmann::json;
 
 // The transaction of one node's clients.
@@ -97,6 +98,18 @@ absl::StatusOr<Json> AskForRows(const Json& request, LoadedCluster* cluster) {
   return rows;
 }
 
+absl::Status RunOrderEntry(const Json& request, OrderEntry* orders) {
+  const std::string step = request.at("step");
+  if (step == "check") return orders->Check();
+  if (step == "load") {
+    return orders->Load({request.at("warehouses"), request.at("items"), request.at("customers")},
+                        request.at("shards"));
+  }
+  orders->AddClients(runtime::NodeId(request.at("node").get<uint32_t>()), request.at("clients"),
+                     request.at("homes").at(0), request.at("homes").at(1));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Json> Answer(const Json& request, std::unique_ptr<LoadedCluster>* started) {
   const std::string action = request.at("do");
   if (action == "start") {
@@ -116,6 +129,8 @@ absl::StatusOr<Json> Answer(const Json& request, std::unique_ptr<LoadedCluster>*
     LimitNodes(request, cluster);
   } else if (action == "load") {
     AddClients(request, cluster);
+  } else if (action == "tpcc") {
+    RETURN_IF_ERROR(RunOrderEntry(request, &cluster->order_entry()));
   } else if (action == "wait") {
     RETURN_IF_ERROR(cluster->RunFor(FromSeconds(request.at("seconds"))));
   } else if (action == "stop") {

@@ -8,7 +8,7 @@ from typing import Any, Iterator
 from work_costs import BACKGROUND, Costs
 from nodes import COUNTERS, EPSILON, OUTCOMES, Shape, Totals
 from own_processors import PERIOD
-from work import Script
+from work import CUSTOMERS, ITEMS, Script
 
 # Simulated clients do not pass the wire protocol, which counts the requests of real ones.
 SIMULATED_COUNTERS = COUNTERS | {"request": "isochron_simulated_requests_total"}
@@ -57,6 +57,18 @@ class SimulatedNodes:
         self._ask(
             "load", node=node, clients=clients, draws=script.draws, statements=script.statements
         )
+
+    def load_warehouses(self, warehouses: int, shards: int) -> None:
+        self._ask(
+            "tpcc", step="load", warehouses=warehouses, items=ITEMS, customers=CUSTOMERS,
+            shards=shards,
+        )
+
+    def enter_orders(self, node: int, clients: int, homes: tuple[int, int]) -> None:
+        self._ask("tpcc", step="run", node=node, clients=clients, homes=homes)
+
+    def check_warehouses(self) -> None:
+        self._ask("tpcc", step="check")
 
     def now(self) -> float:
         return float(self._ask("read", counters=[])["now"])

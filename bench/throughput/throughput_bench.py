@@ -2,6 +2,8 @@
 
   tenants    TPC-B, in which the clients of each node use their own share of the branches
   transfers  transfers between any two accounts, so that every split cuts some of them
+  serial     orders and their lines, with serial keys and foreign keys, which no split helps
+  tpcc       TPC-C, in which the clients of each node have their own share of the warehouses
   plain      ordinary tables, which the shard master alone divides
   by-hand    the tables are interleaved in `branch`, and each loop of each node leads a part of it
 
@@ -32,6 +34,7 @@ from work import LAYOUTS, WORKS  # noqa: E402
 
 PLACES = ("simulated", "real")
 BRANCHES, CLIENTS = 30, 32  # For each shard loop of each node.
+WAREHOUSES, TERMINALS = 2, 8  # The same for TPC-C.
 # The figures that are printed, and their decimals.
 DECIMALS = {"a second": 0, "entries": 2, "calls": 2, "messages": 2, "syncs": 2, "CPU µs": 0,
             "busiest %": 0, "shards": 0, "leaders": 0, "lost": 0}
@@ -59,8 +62,9 @@ def parse_flags() -> argparse.Namespace:
     add("--seed", nargs="+", type=positive, default=[1], help="default: 1")
     add("--cores", type=float, default=0.125, help="the quota of a node; default: %(default)s")
     add("--clients", nargs="+", type=positive, default=[None],
-        help=f"on each node; default: {CLIENTS} for each loop")
-    add("--branches", type=positive, help=f"default: {BRANCHES} for each loop of each node")
+        help=f"on each node; default: {CLIENTS} for each loop, or {TERMINALS} for tpcc")
+    add("--branches", type=positive,
+        help=f"default: {BRANCHES} for each loop of each node, or {WAREHOUSES} warehouses")
     add("--seconds", type=positive, default=90, help="default: %(default)s")
     add("--window", type=positive, default=5, help="the seconds of a line; default: %(default)s")
     add("--slower", type=positive, default=1,
@@ -88,9 +92,10 @@ def list_runs(flags: argparse.Namespace) -> Iterable[Run]:
     for work, layout, nodes, loops, clients, seed, where in itertools.product(
         flags.work, flags.layout, flags.nodes, flags.loops, flags.clients, flags.seed, flags.on
     ):
+        tenants, users = (WAREHOUSES, TERMINALS) if work == "tpcc" else (BRANCHES, CLIENTS)
         plan = Plan(
             work, layout, Shape(nodes, loops, math.ceil(flags.cores), flags.cores, seed),
-            flags.branches or BRANCHES * nodes * most, clients or CLIENTS * most,
+            flags.branches or tenants * nodes * most, clients or users * most,
             flags.seconds, flags.window,
         )
         yield Run(plan, where)

@@ -6,7 +6,11 @@ TELLERS = 10  # In each branch.
 ACCOUNTS = 200
 BRANCHES_IN_A_STATEMENT = 30
 
-WORKS = ("tenants", "transfers")
+# The size of TPC-C, whose warehouses take the place of branches.
+ITEMS = 2000
+CUSTOMERS = 30  # In each district.
+
+WORKS = ("tenants", "transfers", "serial", "tpcc")
 LAYOUTS = ("plain", "by-hand")
 
 
@@ -66,6 +70,16 @@ def script(work: str, branches: int, node: int, nodes: int) -> Script:
             ],
         )
     anywhere = (1, branches)
+    if work == "serial":
+        return Script(
+            {"branch": anywhere, "account": account, "delta": delta},
+            [
+                "BEGIN",
+                "INSERT INTO orders (b, account) VALUES (:branch, :account)",
+                "INSERT INTO line (order_id, amount) VALUES (currval('orders_id_seq'), :delta)",
+                "END",
+            ],
+        )
     return Script(
         {"source": anywhere, "payer": account, "target": anywhere, "payee": account,
          "delta": delta},
@@ -78,13 +92,21 @@ def script(work: str, branches: int, node: int, nodes: int) -> Script:
     )
 
 
-# Both works keep these four sums equal.
+# The further tables of the work `serial`.
+SERIAL_TABLES = [
+    "CREATE TABLE orders (id bigserial PRIMARY KEY, b int, account bigint,"
+    " FOREIGN KEY (b, account) REFERENCES account)",
+    "CREATE TABLE line (id bigserial PRIMARY KEY, order_id bigint REFERENCES orders, amount int)",
+    "CREATE INDEX ON line (order_id)",
+]
+# These works keep these four sums equal.
 SUMS = (
     "SELECT (SELECT sum(balance) FROM branch), (SELECT sum(balance) FROM teller),"
     " (SELECT sum(balance) FROM account), (SELECT coalesce(sum(delta), 0) FROM history)"
 )
 SHARDS = (
     "isochron.shards WHERE shard IN (SELECT unnest(shards) FROM isochron.tables"
-    " WHERE relid = ANY ('{branch,teller,account,history}'::regclass[]))"
+    " WHERE relid IN (SELECT oid FROM pg_class WHERE relname = ANY ('{branch,teller,account,"
+    "history,orders,line,warehouse,stock,order_line}')))"
 )
 SHARDS_AND_LEADERS = f"SELECT count(*), count(DISTINCT leader) FROM {SHARDS}"

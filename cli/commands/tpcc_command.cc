@@ -50,6 +50,11 @@ class TpccCommand final : public Command {
     command->add_option("--items", size_.items, "Number of items to load")->capture_default_str();
     command->add_option("--customers", size_.customers, "Customers to load in each district")
         ->capture_default_str();
+    command->add_option("--shards", shards_,
+                        "Interleave the tables in their warehouses, and split those into so many "
+                        "shards; without it, the tables are plain");
+    command->add_option("--homes", homes_, "The first and the last warehouse of the clients")
+        ->expected(2);
     command->add_option("--clients", clients_, "Number of clients")->capture_default_str();
     command->add_option("--duration", duration_, "Length of the run")->capture_default_str();
     command
@@ -84,6 +89,8 @@ class TpccCommand final : public Command {
   ConnectionFlags connection_{{.words = ConnectionRules::Words::kNone, .workload = true}};
   std::vector<std::string> steps_;
   tpcc::Size size_;
+  int64_t shards_ = 0;
+  std::vector<int64_t> homes_;
   int clients_ = 4;
   std::string duration_ = "10s";
   std::string isolation_;
@@ -111,14 +118,17 @@ absl::Status TpccCommand::CheckFlags() const {
     if (value >= 1 && value <= most) continue;
     return absl::InvalidArgumentError(absl::StrFormat("%s is from 1 to %d", flag, most));
   }
+  if (shards_ < 0 || shards_ > size_.warehouses)
+    return absl::InvalidArgumentError("--shards is from 1 to the number of warehouses");
   return absl::OkStatus();
 }
 
 void TpccCommand::WarnOfSkippedSteps() const {
   if (!Wants("load"))
-    WarnOfIdleFlags(*command_, {"--warehouses", "--items", "--customers"}, "without the step load");
+    WarnOfIdleFlags(*command_, {"--warehouses", "--items", "--customers", "--shards"},
+                    "without the step load");
   if (!Wants("run"))
-    WarnOfIdleFlags(*command_, {"--clients", "--duration", "--isolation", "--texts"},
+    WarnOfIdleFlags(*command_, {"--clients", "--homes", "--duration", "--isolation", "--texts"},
                     "without the step run");
 }
 
@@ -156,7 +166,7 @@ Task<absl::Status> TpccCommand::RunSteps(runtime::World* world, workload::SqlCon
   if (Wants("load")) {
     Say("Loading the tables.");
     const runtime::MonotonicTime began = runtime::Now();
-    CO_RETURN_IF_ERROR(co_await tpcc::Load(connector, size_, world->random().Next()));
+    CO_RETURN_IF_ERROR(co_await tpcc::Load(connector, size_, world->random().Next(), shards_));
     const double seconds = InSeconds(runtime::Now() - began);
     result_["load_seconds"] = seconds;
     Say(absl::StrFormat("The load took %.1f s.", seconds));
@@ -178,7 +188,15 @@ Task<absl::Status> TpccCommand::RunSteps(runtime::World* world, workload::SqlCon
 
 Task<absl::Status> TpccCommand::RunMix(workload::SqlConnector* connector, Duration length,
                                        uint64_t seed) {
-  tpcc::MixOptions options{.size = size_, .clients = clients_, .settings = "", .texts = texts_};
+  tpcc::MixOptions options{.size = size_, .clients = clients_, .texts = texts_};
+  if (!homes_.empty()) {
+    if (homes_[0] < 1 || homes_[0] > homes_[1] || homes_[1] > size_.warehouses) {
+      co_return absl::InvalidArgumentError(absl::StrFormat(
+          "--homes takes a first and a last warehouse, from 1 to %d", size_.warehouses));
+    }
+    options.first_home = homes_[0];
+    options.last_home = homes_[1];
+  }
   if (!isolation_.empty()) {
     // PostgreSQL accepts any setting with a dot in its name.
     options.settings = absl::StrFormat(

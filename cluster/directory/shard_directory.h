@@ -86,6 +86,10 @@ class ShardDirectory final : public txn::ShardMap {
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const override;
   std::optional<txn::ShardLocation> FindBelow(const storage::Key& end) const override;
   std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const override;
+  std::optional<storage::KeyRange> FindWithin(storage::GroupId group,
+                                              const storage::KeyRange& keys) const override {
+    return known().table().FindWithin(group, keys);
+  }
   runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) override;
 
  private:

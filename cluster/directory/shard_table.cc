@@ -83,6 +83,14 @@ std::optional<ShardLocation> ShardTable::FindGroup(GroupId group) const {
   return LocationOf(*shard);
 }
 
+std::optional<storage::KeyRange> ShardTable::FindWithin(GroupId group,
+                                                        const storage::KeyRange& keys) const {
+  const ShardRecord* const shard = FindRecord(group);
+  if (shard == nullptr) return std::nullopt;
+  const storage::KeySet own = shard->descriptor.keys.Within(keys);
+  return own.empty() ? std::nullopt : std::optional(own[0]);
+}
+
 std::vector<GroupId> ShardTable::Covering(const storage::KeyRange& range, size_t count_max) const {
   std::vector<GroupId> groups;
   auto at = FirstAfter(range.start);

@@ -53,6 +53,8 @@ class ShardTable {
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const;
   std::optional<txn::ShardLocation> FindBelow(const storage::Key& end) const;
   std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const;
+  std::optional<storage::KeyRange> FindWithin(storage::GroupId group,
+                                              const storage::KeyRange& keys) const;
 
   friend bool operator==(const ShardTable&, const ShardTable&) = default;
 

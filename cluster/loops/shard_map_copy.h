@@ -58,6 +58,10 @@ class ShardMapCopy final : public txn::ShardMap {
   std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const override {
     return version_->shards.FindGroup(group);
   }
+  std::optional<storage::KeyRange> FindWithin(storage::GroupId group,
+                                              const storage::KeyRange& keys) const override {
+    return version_->shards.FindWithin(group, keys);
+  }
   runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) override;
 
  private:

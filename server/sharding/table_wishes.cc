@@ -11,6 +11,7 @@
 #include "sql/engine/catalog/layout/buckets.h"
 #include "sql/engine/catalog/layout/local_reads.h"
 #include "sql/engine/catalog/layout/placement_uses.h"
+#include "sql/engine/catalog/layout/row_id_slices.h"
 #include "sql/engine/define/placements/storage_parameters.h"
 #include "sql/engine/rows/bucket_keys.h"
 #include "sql/engine/rows/key_datum.h"
@@ -131,11 +132,25 @@ storage::Key WholeValues(const sql::Catalog& catalog, const storage::Key& key, s
   return key.substr(0, bytes);
 }
 
+std::vector<storage::Key> SlicesAt(const sql::Catalog& catalog, const storage::Key& start) {
+  const sql::Table* const table = catalog.FindTable(sql::TableId(storage::IdOfKey(start)));
+  if (table == nullptr || !sql::HasSlices(*table) ||
+      start != sql::IndexPrefix(table->id, table->primary().id)) {
+    return {};
+  }
+  std::vector<storage::Key> keys;
+  keys.reserve(sql::kRowIdSlices + 1);
+  for (size_t slice = 0; slice <= sql::kRowIdSlices; ++slice)
+    keys.push_back(sql::StartOfSlice(*table, slice));
+  return keys;
+}
+
 shardmaster::KeyLayout LayoutOf(const std::shared_ptr<const sql::Catalog>& catalog) {
   return {.family_start =
               [catalog](const storage::Key& key) { return sql::FamilyStart(*catalog, key); },
           .whole_values = [catalog](const storage::Key& key,
-                                    size_t bytes) { return WholeValues(*catalog, key, bytes); }};
+                                    size_t bytes) { return WholeValues(*catalog, key, bytes); },
+          .slices = [catalog](const storage::Key& start) { return SlicesAt(*catalog, start); }};
 }
 
 }  // namespace

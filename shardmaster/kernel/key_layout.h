@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <vector>
 
 #include "storage/key_range.h"
 
@@ -16,6 +17,12 @@ struct KeyLayout {
   // Returns a prefix of the key that has at least this many bytes, and does not end inside a value.
   std::function<storage::Key(const storage::Key&, size_t)> whole_values =
       [](const storage::Key& key, size_t bytes) { return key.substr(0, bytes); };
+  // Some tables let a transaction choose the keys of its new rows, in any of several *slices*
+  // (SH-SLICES). Takes the first key of a table or index. Returns the starts of its slices and the
+  // end of the last, or nothing.
+  std::function<std::vector<storage::Key>(const storage::Key&)> slices = [](const storage::Key&) {
+    return std::vector<storage::Key>();
+  };
 };
 
 }  // namespace shardmaster

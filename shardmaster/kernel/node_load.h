@@ -3,6 +3,7 @@
 #define SHARDMASTER_KERNEL_NODE_LOAD_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "storage/ids.h"
@@ -49,6 +50,8 @@ struct NodeLoad {
   bool counted = false;
   std::vector<Use> uses = {};
   std::vector<Pair> pairs = {};
+  // The reads a second of its clients in the shards with local reads. `uses` does not count them.
+  std::map<storage::GroupId, double> local_reads = {};
 };
 
 }  // namespace shardmaster

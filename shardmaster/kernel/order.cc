@@ -27,6 +27,10 @@ const char* KindName(Order::Kind kind) {
       return "divide";
     case Order::Kind::kUnite:
       return "unite";
+    case Order::Kind::kBeginLocalReads:
+      return "begin local reads";
+    case Order::Kind::kEndLocalReads:
+      return "end local reads";
   }
   return "?";
 }
@@ -67,6 +71,8 @@ std::string ToText(const Order& order, absl::string_view at) {
     case Order::Kind::kSplit:
     case Order::Kind::kDivide:
     case Order::Kind::kUnite:
+    case Order::Kind::kBeginLocalReads:
+    case Order::Kind::kEndLocalReads:
       return at.empty() ? text : absl::StrCat(text, " at ", at);
     case Order::Kind::kMerge:
       return absl::StrCat(text, " with shard ", order.other.value());

@@ -29,6 +29,9 @@ struct Order {
     kChangeLoop,
     kDivide,  // Makes two ranges of one. Both stay in the shard.
     kUnite,   // The reverse.
+    // The master carries these out itself (SH-COMMON).
+    kBeginLocalReads,
+    kEndLocalReads,
   };
   // What a split is for.
   enum class Cause : uint8_t {
@@ -49,6 +52,8 @@ struct Order {
   storage::GroupId other = {};    // For kMerge: the shard that `group` absorbs.
   uint64_t other_generation = 0;
   int loop = 0;  // For kChangeLoop.
+  // For the two kinds on local reads: the ids of the tables. `at` is the start of the first.
+  std::vector<uint64_t> tables = {};
   // For kAddLearner. A witness is then promoted like a full replica, and a read-only replica never.
   // For kPromote and kRemove it only changes the text.
   paxos::MemberRole role = paxos::MemberRole::kFull;

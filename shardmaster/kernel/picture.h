@@ -118,6 +118,10 @@ struct Picture {
   std::vector<storage::Key> due_cuts = {};
   // Sorted keys that no shard may span: the start and the end of each range that is kept apart.
   std::vector<storage::Key> edges = {};
+  // The sorted ids of the tables that have local reads from the master, and so have edges. Those in
+  // the second list must not get them for now (SH-COMMON).
+  std::vector<uint64_t> common = {};
+  std::vector<uint64_t> not_common = {};
   // Requested cuts among keys that are no longer in use.
   std::vector<storage::Key> obsolete_cuts = {};
   // Where the system's rows end, if the first shard also has tables. Otherwise it is empty.

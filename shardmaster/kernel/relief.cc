@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/leads.h"
+#include "shardmaster/kernel/splits/common_tables.h"
 #include "shardmaster/kernel/splits/load_splits.h"
 
 namespace shardmaster {
@@ -142,8 +143,9 @@ void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, size_t riv
                     [ledger](size_t shard) { return std::pair(-ledger->LeadCost(shard), shard); });
   for (const size_t shard : shards) {
     if (!IsWorthASplit(*ledger, shard) || ledger->shard(shard).load.samples.empty()) continue;
-    std::optional<Order> order =
-        SplitForLoad(*ledger, shard, FindHomes(*ledger, shard, *promised, rivals), busy);
+    const Homes homes = FindHomes(*ledger, shard, *promised, rivals);
+    std::optional<Order> order = ChooseCommonTables(*ledger, shard, homes, busy);
+    if (!order) order = SplitForLoad(*ledger, shard, homes, busy);
     if (!order) continue;
     ledger->SetBusy(shard);
     for (const Part& part : order->parts) promised->insert(part.node);

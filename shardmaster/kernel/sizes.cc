@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/members.h"
 #include "shardmaster/kernel/splits/load_splits.h"
+#include "storage/key_space.h"
 
 namespace shardmaster {
 
@@ -59,6 +60,20 @@ bool HasOwnRules(const Picture& picture, const Picture::Shard& shard) {
 Key FindEdgeOf(const Picture& picture, const Picture::Shard& shard) {
   if (shard.keys.size() > 1 && !HasOwnRules(picture, shard)) return {};
   return FindEdge(picture, shard.keys.span());
+}
+
+// Returns a split between a table with local reads and the shard's other keys, which stay together.
+std::optional<Order> SplitOffTable(const Picture& picture, const Picture::Shard& shard) {
+  const std::vector<Key>& edges = picture.edges;
+  const auto before = std::ranges::upper_bound(edges, shard.keys.span().start) - edges.begin();
+  for (auto edge = edges.begin() + before / 2 * 2; edge != edges.end(); edge += 2) {
+    if (!shard.keys.span().end.empty() && *edge >= shard.keys.span().end) break;
+    const storage::KeySet inside = shard.keys.Within({edge[0], edge[1]});
+    if (inside.empty() || inside == shard.keys) continue;
+    const storage::KeySet rest = shard.keys.Without(inside);
+    return SplitOff(shard, inside.span().start < rest.span().start ? rest : inside);
+  }
+  return std::nullopt;
 }
 
 bool IsKept(const Picture& picture, const Key& cut) {
@@ -205,6 +220,12 @@ bool HasWishes(const Picture& picture, const Picture::Shard& shard) {
   return shard.by_hand || HasOwnRules(picture, shard);
 }
 
+bool HasWishes(const Picture& picture, uint64_t table) {
+  const KeyRange range = storage::IdRange(table);
+  const auto cut = std::ranges::lower_bound(picture.cuts, range.start);
+  return (cut != picture.cuts.end() && range.Contains(*cut)) || HasOwnRules(picture, range);
+}
+
 bool MayJoin(const Picture& picture, const Picture::Shard& shard) {
   return picture.range_sets && shard.group != storage::GroupId(1) && !HasWishes(picture, shard);
 }
@@ -222,13 +243,14 @@ std::optional<Order> KeepCopySmall(const Ledger& ledger, size_t shard, std::opti
 }
 
 std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
+  const Picture& picture = ledger->picture();
+  const Picture::Shard& whole = ledger->shard(shard);
   std::optional<Order> order;
-  if (Key edge = FindEdgeOf(ledger->picture(), ledger->shard(shard)); !edge.empty()) {
-    order = {.kind = Order::Kind::kSplit,
-             .group = ledger->shard(shard).group,
-             .at = std::move(edge),
-             .cause = Order::Cause::kSettings,
-             .reason = "a table with settings of its own gets shards of its own"};
+  if (Key edge = FindEdgeOf(picture, whole); !edge.empty()) {
+    if (picture.splits_into_sets) order = SplitOffTable(picture, whole);
+    if (!order) order = {.kind = Order::Kind::kSplit, .group = whole.group, .at = std::move(edge)};
+    order->cause = Order::Cause::kSettings;
+    order->reason = "a table with settings of its own gets shards of its own";
   } else {
     order = KeepSizes(*ledger, shard);
   }

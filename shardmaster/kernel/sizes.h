@@ -24,6 +24,8 @@ inline constexpr uint64_t kFullRangesMax = 16;
 
 // Whether a user has split a table of the shard, or has given some of its keys rules of their own.
 bool HasWishes(const Picture& picture, const Picture::Shard& shard);
+// The same for all keys of one table.
+bool HasWishes(const Picture& picture, uint64_t table);
 // SH-JOIN: whether the shard may collect ranges. The first shard may not, nor one that a user has
 // split off or given rules of its own.
 bool MayJoin(const Picture& picture, const Picture::Shard& shard);

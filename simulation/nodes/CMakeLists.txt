@@ -23,7 +23,7 @@ add_floor(
           overload/overload_scenario.cc overload/queue_history.cc overload/watched_session.cc
           application/application_run.cc application/breach_film.cc application/episode.cc
           application/invariants.cc application/script_client.cc application/user_session.cc
-          loaded/fitted_costs.cc loaded/loaded_cluster.cc
+          loaded/fitted_costs.cc loaded/loaded_cluster.cc loaded/order_entry.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/engine/types sql/engine/catalog
          sql/engine/exec sql/engine/liveness sql/engine/coordination sql/engine/session
          sql/services/subscriptions server workload/keys workload/sql simulation/protocol

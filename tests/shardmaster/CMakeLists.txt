@@ -3,6 +3,7 @@ add_isochron_test(
   shardmaster_test
   SOURCES
     by_hand_test.cc
+    common_tables_test.cc
     cut_test.cc
     decide_test.cc
     directory_test.cc

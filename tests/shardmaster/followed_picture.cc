@@ -124,6 +124,7 @@ Picture FoundedBy(std::vector<NodeId> nodes, uint64_t shards) {
 }
 
 void Follow(const Order& order, Picture* picture) {
+  if (!order.tables.empty()) return;  // It changes no shard.
   if (order.kind == Order::Kind::kSplit) return Split(order, picture);
   if (order.kind == Order::Kind::kMerge) return Merge(order, picture);
   if (order.kind == Order::Kind::kDivide || order.kind == Order::Kind::kUnite)

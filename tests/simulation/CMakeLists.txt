@@ -14,6 +14,7 @@ if(NOT ISOCHRON_CORE)
       joins_test.cc
       leaders_test.cc
       local_reads_test.cc
+      order_entry_test.cc
       placements_test.cc
       reports_test.cc
       round_trips_test.cc

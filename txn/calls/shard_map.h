@@ -38,6 +38,11 @@ class ShardMap {
   // Returns the shard with the keys just below `end`. An empty `end` means infinity.
   virtual std::optional<ShardLocation> FindBelow(const storage::Key& end) const = 0;
   virtual std::optional<ShardLocation> FindGroup(storage::GroupId group) const = 0;
+  // Returns the first range that the shard has within `keys`, cut to them, if one is known.
+  virtual std::optional<storage::KeyRange> FindWithin(storage::GroupId /*group*/,
+                                                      const storage::KeyRange& /*keys*/) const {
+    return std::nullopt;
+  }
 
   // Reports that the group's entry is stale: the shard has moved, or has a new range of at least
   // this generation. Returns when the map has a newer entry, or fails with UNAVAILABLE.

@@ -61,6 +61,12 @@ Task<void> GatewayCore::Close() {
   co_await releases_.Join();
 }
 
+bool GatewayCore::HasLocalReads(const Key& key) const {
+  const auto common = std::ranges::upper_bound(common_keys_, key, {}, &KeyRange::end);
+  return (common != common_keys_.end() && common->Contains(key)) ||
+         (has_local_reads_ && has_local_reads_(key));
+}
+
 bool GatewayCore::HasDistantLeader(GroupId group) const {
   const std::optional<runtime::NodeId> leader = caller_.LeaderOf(group);
   return leader && replicas_.IsDistant(*leader);

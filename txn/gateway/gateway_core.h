@@ -26,6 +26,7 @@
 #include "txn/gateway/shortcuts/calm_tables.h"
 #include "txn/gateway/shortcuts/contended_keys.h"
 #include "txn/gateway/snapshots/open_snapshots.h"
+#include "txn/gateway/snapshots/promised_rows.h"
 #include "txn/gateway/snapshots/replica_caller.h"
 #include "txn/kernel/shard_uses.h"
 #include "txn/leader/commit_calls.h"
@@ -51,6 +52,7 @@ class GatewayCore {
   ShardMap& map() { return map_; }
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
+  PromisedRows& promised_rows() { return promised_rows_; }
   ContendedKeys& contended_keys() { return contended_keys_; }
   CalmTables& calm_tables() { return calm_tables_; }
   OpenSnapshots& snapshots() { return snapshots_; }
@@ -61,7 +63,9 @@ class GatewayCore {
   std::vector<Enclosure*>& enclosures() const { return enclosures_; }
   const GatewayOptions& options() const { return options_; }
   void SetLocalReads(std::function<bool(const Key&)> test) { has_local_reads_ = std::move(test); }
-  bool HasLocalReads(const Key& key) const { return has_local_reads_ && has_local_reads_(key); }
+  // Sets further keys with local reads, which the shard master has chosen. They are sorted.
+  void SetCommonKeys(std::vector<KeyRange> ranges) { common_keys_ = std::move(ranges); }
+  bool HasLocalReads(const Key& key) const;
   bool HasDistantLeader(storage::GroupId group) const;
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
@@ -135,11 +139,13 @@ class GatewayCore {
   const GatewayOptions options_;
   GroupCaller caller_;
   ReplicaCaller replicas_;
+  PromisedRows promised_rows_{this};
   ContendedKeys contended_keys_;
   CalmTables calm_tables_{options_.calm};
   OpenSnapshots snapshots_;
   mutable ShardUses uses_;
   std::function<bool(const Key&)> has_local_reads_;
+  std::vector<KeyRange> common_keys_;
 
   std::vector<Lock> spare_locks_;
   std::vector<Key> spare_keys_;

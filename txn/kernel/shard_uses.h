@@ -31,6 +31,8 @@ struct ShardUses {
 
   std::map<storage::GroupId, uint32_t> transactions = {};
   std::map<Pair, uint32_t> together = {};
+  // The single reads that any replica may serve (TX-LOCAL-READS). They attract no leader.
+  std::map<storage::GroupId, uint32_t> local_reads = {};
 };
 
 }  // namespace txn

@@ -9,6 +9,7 @@
 
 #include "absl/types/span.h"
 #include "shardmaster/kernel/splits/halves.h"
+#include "storage/key_space.h"
 
 namespace shardmaster {
 namespace {
@@ -87,6 +88,62 @@ SampledKeys HalfOf(const SampledKeys& whole, const Halves& halves, Halves::Side 
     });
   }
   return half;
+}
+
+// The slices that a shard has of each table with sampled inserts, by its place in Picture::used.
+// The last key of each list is the end of the last slice.
+using Slices = std::map<size_t, std::vector<Key>>;
+
+bool MayBeInsert(const LoadSample::Touch& touch) { return touch.writes && touch.end.empty(); }
+
+// Leaves out the tables that have too few slices for so many parts.
+Slices FindSlices(const Picture& picture, const Picture::Shard& shard, size_t parts) {
+  Slices all;
+  for (const LoadSample& sample : shard.load.samples) {
+    for (const LoadSample::Touch& touch : sample.touches) {
+      const std::optional<size_t> span = SpanOf(picture, touch.key);
+      if (span && MayBeInsert(touch) && !all.contains(*span))
+        all[*span] = picture.layout.slices(picture.used[*span].start);
+    }
+  }
+  for (auto& [span, keys] : all) {
+    if (keys.empty()) continue;
+    const KeySet own = shard.keys.Within({keys.front(), keys.back()});
+    std::erase_if(keys, [&own](const Key& key) {
+      return own.empty() || key < own[0].start || key > own[0].end;
+    });
+  }
+  std::erase_if(all, [parts](const auto& one) { return one.second.size() <= parts; });
+  return all;
+}
+
+// Returns the samples without the keys that will follow their transactions to any part.
+std::vector<LoadSample> WithoutFreeKeys(const Picture& picture, const CutRequest& request,
+                                        const Slices& slices, std::vector<LoadSample> samples) {
+  const auto is_free = [&](const LoadSample::Touch& touch) {
+    if (std::ranges::count(request.without, storage::IdOfKey(touch.key)) > 0) return true;
+    const std::optional<size_t> span = SpanOf(picture, touch.key);
+    return span && MayBeInsert(touch) && slices.contains(*span);
+  };
+  for (LoadSample& sample : samples) {
+    // A transaction without other keys has nothing to follow.
+    if (!std::ranges::all_of(sample.touches, is_free)) std::erase_if(sample.touches, is_free);
+  }
+  return samples;
+}
+
+// Gives each part that has keys an even share of the slices.
+void ShareOut(const Slices& slices, std::vector<KeySet>* parts) {
+  const auto takers = parts->size() - std::ranges::count_if(*parts, &KeySet::empty);
+  for (const auto& [span, keys] : slices) {
+    const auto start = [&](size_t taker) { return keys[(keys.size() - 1) * taker / takers]; };
+    size_t taker = 0;
+    for (KeySet& part : *parts) {
+      if (part.empty()) continue;
+      part = part.Without({keys.front(), keys.back()}).With({start(taker), start(taker + 1)});
+      ++taker;
+    }
+  }
 }
 
 // Hands out the keys to the parts of a request.
@@ -275,8 +332,12 @@ void Forecast::AddTo(Cut* cut) const {
 
 std::optional<Cut> FindCut(const Picture& picture, const Picture::Shard& shard,
                            const CutRequest& request) {
-  const Samples samples = shard.load.samples;
-  if (samples.size() < kSamplesPerPart * request.parts.size()) return std::nullopt;
+  if (shard.load.samples.size() < kSamplesPerPart * request.parts.size()) return std::nullopt;
+  const Slices slices =
+      request.into_sets ? FindSlices(picture, shard, request.parts.size()) : Slices();
+  const std::vector<LoadSample> counted =
+      WithoutFreeKeys(picture, request, slices, shard.load.samples);
+  const Samples samples = counted;
   const Samples older = samples.first(samples.size() / 2);
   std::vector<SampledKeys::Span> spans = {{Key(), shard.keys.span()}};
   if (request.into_sets) spans = FindSpans(picture, samples);
@@ -285,6 +346,7 @@ std::optional<Cut> FindCut(const Picture& picture, const Picture::Shard& shard,
   Divider divider(&request);
   divider.Divide(Arrange(picture, std::move(spans), older), std::move(parts));
   Cut cut{.parts = divider.PartsOf(shard.keys)};
+  ShareOut(slices, &cut.parts);
   Forecast(&picture, cut.parts, samples.subspan(older.size())).AddTo(&cut);
   cut.busiest_before = Forecast(&picture, cut.parts, older).busiest();
   return cut;

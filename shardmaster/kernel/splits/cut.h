@@ -8,6 +8,7 @@
 #define SHARDMASTER_KERNEL_SPLITS_CUT_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct CutRequest {
   bool into_sets = false;
   // If it is set, there are two such sets, and one boundary lies near this key.
   storage::Key near = {};
+  // The ids of tables whose keys do not count.
+  std::vector<uint64_t> without = {};
 };
 
 struct Cut {

@@ -36,11 +36,12 @@ bool Pays(const Cut& cut, const Homes& homes) {
          cut.work - 1 <= kSpareUsedMax * homes.spare;
 }
 
-std::optional<Cut> FindBestCut(const Ledger& ledger, size_t shard, const Homes& homes) {
+std::optional<Cut> FindBestCut(const Ledger& ledger, size_t shard, const Homes& homes,
+                               const std::vector<uint64_t>& without) {
   const Picture::Shard& whole = ledger.shard(shard);
   const auto others = static_cast<double>(homes.others.size());
   const double kept = std::max(homes.share_kept, 1 / (others + 1));
-  CutRequest request{.parts = {{kept, whole.leader}}};
+  CutRequest request{.parts = {{kept, whole.leader}}, .without = without};
   for (const Homes::Home& home : homes.others)
     request.parts.push_back({(1 - kept) / others, home.node});
   std::optional<Cut> in_order = FindCut(ledger.picture(), whole, request);
@@ -56,7 +57,8 @@ std::optional<Cut> FindBestCut(const Ledger& ledger, size_t shard, const Homes& 
 }
 
 // Tries all homes, and then only one, which cuts fewer transactions. Drops those that it leaves.
-std::optional<Cut> ChooseCut(const Ledger& ledger, size_t shard, Homes* homes) {
+std::optional<Cut> ChooseCut(const Ledger& ledger, size_t shard, Homes* homes,
+                             const std::vector<uint64_t>& without = {}) {
   const ShardLoad& load = ledger.shard(shard).load;
   // Any two parts must be far too busy to be merged as idle.
   const double by_rate = 2 * load.requests / (kSplitShare * ledger.picture().requests_max);
@@ -64,10 +66,10 @@ std::optional<Cut> ChooseCut(const Ledger& ledger, size_t shard, Homes* homes) {
       std::min(static_cast<size_t>(by_rate), load.samples.size() / kSamplesPerPart);
   if (parts < 2) return std::nullopt;
   homes->others.resize(std::min(homes->others.size(), parts - 1));
-  std::optional<Cut> cut = FindBestCut(ledger, shard, *homes);
+  std::optional<Cut> cut = FindBestCut(ledger, shard, *homes, without);
   if (!cut || Pays(*cut, *homes) || homes->others.size() == 1) return cut;
   homes->others.resize(1);
-  return FindBestCut(ledger, shard, *homes);
+  return FindBestCut(ledger, shard, *homes, without);
 }
 
 // Gives away the later half of the parts, which must be several.
@@ -76,13 +78,10 @@ Order Halve(const Picture::Shard& shard, std::vector<Part> parts, std::string re
   std::ranges::sort(parts, {}, [](const Part& part) { return part.keys.span().start; });
   KeySet given = KeySet::None();
   for (size_t i = parts.size() / 2; i < parts.size(); ++i) given = given.With(parts[i].keys);
-  Order order{.kind = Order::Kind::kSplit,
-              .group = shard.group,
-              .at = given.span().start,
-              .cause = Order::Cause::kLoad,
-              .share_cut = parts.front().share_cut,
-              .reason = std::move(reason)};
-  if (!given.ContainsAll(shard.keys.Within({order.at, ""}))) order.within = std::move(given);
+  Order order = SplitOff(shard, std::move(given));
+  order.cause = Order::Cause::kLoad;
+  order.share_cut = parts.front().share_cut;
+  order.reason = std::move(reason);
   return order;
 }
 
@@ -146,6 +145,13 @@ std::optional<Order> SplitForLoad(const Ledger& ledger, size_t shard, Homes home
   return order;
 }
 
+bool WouldSplitPay(const Ledger& ledger, size_t shard, Homes homes,
+                   const std::vector<uint64_t>& without) {
+  if (homes.others.empty() || ledger.shard(shard).stays_whole) return false;
+  const std::optional<Cut> cut = ChooseCut(ledger, shard, &homes, without);
+  return cut && Pays(*cut, homes);
+}
+
 std::string WhyNoSplitPays(const Ledger& ledger, size_t shard, Homes homes) {
   const std::optional<Cut> cut = ChooseCut(ledger, shard, &homes);
   if (!cut) return "too few of its requests have been seen yet";
@@ -166,6 +172,12 @@ std::string WhyNoSplitPays(const Ledger& ledger, size_t shard, Homes homes) {
                       cut->reads_tie ? "; that is seldom written, so local_reads would help"
                                      : "; it would help if all keys of a transaction began with "
                                        "one ascending value, such as a tenant's id");
+}
+
+Order SplitOff(const Picture::Shard& shard, KeySet given) {
+  Order order{.kind = Order::Kind::kSplit, .group = shard.group, .at = given.span().start};
+  if (!given.ContainsAll(shard.keys.Within({order.at, ""}))) order.within = std::move(given);
+  return order;
 }
 
 std::optional<Order> SplitNear(const Ledger& ledger, size_t shard, const storage::Key& near) {

@@ -6,6 +6,7 @@
 #define SHARDMASTER_KERNEL_SPLITS_LOAD_SPLITS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -41,9 +42,14 @@ std::map<runtime::NodeId, std::vector<storage::GroupId>> ChooseSampled(const Pic
 // Returns the first step of a split, if one pays. `why` says why it is needed.
 std::optional<Order> SplitForLoad(const Ledger& ledger, size_t shard, Homes homes,
                                   const std::string& why);
+// Whether that would return an order, if these tables had local reads.
+bool WouldSplitPay(const Ledger& ledger, size_t shard, Homes homes,
+                   const std::vector<uint64_t>& without);
 // Returns a sentence on why no split pays, or "" if one does.
 std::string WhyNoSplitPays(const Ledger& ledger, size_t shard, Homes homes);
 
+// Returns a split that gives a new shard these keys, which must not include the shard's first.
+Order SplitOff(const Picture::Shard& shard, storage::KeySet given);
 // Returns a split into two sets that cuts few transactions and has a boundary near `near`.
 std::optional<Order> SplitNear(const Ledger& ledger, size_t shard, const storage::Key& near);
 

@@ -132,7 +132,9 @@ absl::Status LoadedCluster::RunFor(runtime::Duration length) {
 
 absl::Status LoadedCluster::StopClients() {
   stopping_ = true;
-  const bool ended = universe_.RunUntil([this] { return clients_ == 0; }, kAnswerWithin);
+  order_entry_.Stop();
+  const bool ended =
+      universe_.RunUntil([this] { return clients_ == 0 && !order_entry_.runs(); }, kAnswerWithin);
   RETURN_IF_ERROR(universe_.violation());
   return ended ? absl::OkStatus() : absl::DeadlineExceededError("a transaction does not end");
 }

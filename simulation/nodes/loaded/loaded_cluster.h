@@ -17,6 +17,7 @@
 #include "runtime/simulated/processor.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/nodes/application/user_session.h"
+#include "simulation/nodes/loaded/order_entry.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "workload/sql/sql_connection.h"
 
@@ -40,6 +41,7 @@ class LoadedCluster {
   LoadedCluster& operator=(const LoadedCluster&) = delete;
 
   simulated::Universe& universe() { return universe_; }
+  OrderEntry& order_entry() { return order_entry_; }
   // The transactions that the clients have seen commit.
   int64_t commits() const { return commits_; }
 
@@ -70,6 +72,7 @@ class LoadedCluster {
   int64_t commits_ = 0;
   bool stopping_ = false;
   std::unique_ptr<UserSession> asker_;
+  OrderEntry order_entry_{&universe_};
   simulated::Universe universe_;  // Its tasks and nodes use the members above.
 };
 

@@ -3,6 +3,7 @@
 //
 // TX-LOCAL-READS: the list has one price in two rows. A reader gets both alike, and never an older
 // price than one that any client has been told.
+// TX-PROMISED-ROWS: that also holds at a node without a replica, which reads its own copy.
 // TX-PROMISED-READS: an order copies the price. The transaction that raises the price counts the
 // orders at the old one, and no other may follow.
 #include <algorithm>
@@ -152,7 +153,7 @@ Scenario SqlLocalReadsScenario() {
           .summary = "a table is read at every replica under promises: no read is stale",
           .run = RunSqlLocalReads,
           .required_probes = {"txn.promised_ahead", "txn.promised_read", "txn.promised_read_locked",
-                              "txn.promised_read_changed"},
+                              "txn.promised_read_changed", "txn.promised_row"},
           .regions = {"us", "eu", "asia"}};
 }
 

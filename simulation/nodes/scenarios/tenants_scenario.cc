@@ -6,6 +6,10 @@
 // or once a client has seen the split. So they meet the further splits, the copies and the
 // hand-overs. In some runs the parts keep their nodes busy, so that the master joins them again.
 //
+// In every other run, each transfer also copies a common fee into a table without a key. The master
+// must give the fees local reads (SH-COMMON), and the copies go into slices (SH-SLICES). Whoever
+// raises a fee counts its copies, and no other may follow (TX-PROMISED-READS).
+//
 // Every run must see a shard with several ranges that was split off for load. Every shard has its
 // cause, whichever master has ordered it (SH-MASTER). In each snapshot, the balances are those of
 // the ledger. In the end the ledger has each acknowledged transfer, and the index fits its table.
@@ -50,6 +54,7 @@ class TenantLedger {
 
   Task<absl::Status> Open();
   Task<absl::Status> Transfer();
+  Task<absl::Status> RaiseFees();
   Task<absl::Status> Watch();
   Task<absl::Status> Close();
 
@@ -65,11 +70,13 @@ class TenantLedger {
   }
   Task<absl::Status> CheckBalances();
   Task<absl::Status> CheckOrigins();
+  Task<absl::Status> CheckFees();
 
   simulated::Universe& universe_;
   SessionConnector connector_;
   runtime::Random random_ = universe_.random().Fork();
   const double share_across_ = OneOf<double>(&random_, {0, 0.03});
+  const bool has_fees_ = universe_.seed() % 2 == 0;
   bool stopped_ = false;
   bool saw_cut_ = false;
   bool saw_undoing_ = false;
@@ -80,9 +87,13 @@ class TenantLedger {
 Task<absl::Status> TenantLedger::Open() {
   co_return (
       co_await Ask(absl::Substitute(
-          "DROP TABLE IF EXISTS accounts, ledger;"
+          "DROP TABLE IF EXISTS accounts, fees, ledger, charges, closed;"
           "CREATE TABLE accounts (tenant int, id int, balance int, PRIMARY KEY (tenant, id));"
           "CREATE INDEX ON accounts (tenant, balance);"
+          "CREATE TABLE fees (kind int PRIMARY KEY, fee int);"
+          "CREATE TABLE charges (transfer int, fee int);"
+          "CREATE TABLE closed (fee int PRIMARY KEY, charges int);"
+          "INSERT INTO fees SELECT generate_series(1, 3), 0;"
           "CREATE TABLE ledger (tenant int, id int, payer int, other int, payee int, "
           "PRIMARY KEY (tenant, id));"
           "INSERT INTO accounts SELECT t, a, 0 FROM generate_series(1, $0) t, "
@@ -100,11 +111,17 @@ Task<absl::Status> TenantLedger::Transfer() {
     const int64_t other = random_.Chance(share_across_) ? random_.Uniform(1, kTenants) : tenant;
     const int64_t payer = random_.Uniform(1, kAccounts);
     const int64_t payee = random_.Uniform(1, kAccounts);
-    const auto done = co_await client.RunOnce(
-        absl::Substitute("UPDATE accounts SET balance = balance - 1 WHERE tenant = $0 AND id = $2;"
-                         "UPDATE accounts SET balance = balance + 1 WHERE tenant = $3 AND id = $4;"
-                         "INSERT INTO ledger VALUES ($0, $1, $2, $3, $4)",
-                         tenant, id, payer, other, payee));
+    std::string text = absl::Substitute(
+        "UPDATE accounts SET balance = balance - 1 WHERE tenant = $0 AND id = $2;"
+        "UPDATE accounts SET balance = balance + 1 WHERE tenant = $3 AND id = $4;"
+        "INSERT INTO ledger VALUES ($0, $1, $2, $3, $4)",
+        tenant, id, payer, other, payee);
+    if (has_fees_) {
+      absl::SubstituteAndAppend(&text,
+                                "; INSERT INTO charges SELECT $0, fee FROM fees WHERE kind = $1",
+                                id, random_.Uniform(1, 3));
+    }
+    const auto done = co_await client.RunOnce(std::move(text));
     if (done.ok()) {
       acknowledged_.push_back(id);
     } else if (!workload::IsPassing(done.status()) && !workload::IsBroken(done.status())) {
@@ -112,6 +129,34 @@ Task<absl::Status> TenantLedger::Transfer() {
     }
   }
   co_return absl::OkStatus();
+}
+
+// An earlier write would keep the master from choosing the fees.
+Task<absl::Status> TenantLedger::RaiseFees() {
+  workload::PatientClient client(&connector_, kPatience);
+  while (has_fees_ && !stopped_) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(2s)));
+    if (!saw_cut_) continue;
+    const absl::Status done =
+        (co_await client.RunOnce(
+             "WITH raised AS (UPDATE fees SET fee = fee + 1 RETURNING kind, fee - 1 AS old) "
+             "INSERT INTO closed SELECT old, (SELECT count(*) FROM charges WHERE fee = old) "
+             "FROM raised WHERE kind = 1"))
+            .status();
+    if (!done.ok() && !workload::IsPassing(done) && !workload::IsBroken(done)) co_return done;
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TenantLedger::CheckFees() {
+  CO_ASSIGN_OR_RETURN(
+      const std::string wrong,
+      co_await Ask(
+          "SELECT 'SH-SLICES: a transfer does not have exactly one charge' FROM ledger FULL JOIN "
+          "charges ON id = transfer GROUP BY id HAVING count(transfer) <> 1 OR id IS NULL UNION "
+          "ALL SELECT 'TX-PROMISED-READS: a charge has a fee that had been raised before' FROM "
+          "closed c WHERE charges <> (SELECT count(*) FROM charges h WHERE h.fee = c.fee)"));
+  co_return wrong.empty() ? absl::OkStatus() : absl::DataLossError(wrong);
 }
 
 Task<absl::Status> TenantLedger::CheckBalances() {
@@ -155,6 +200,7 @@ Task<absl::Status> TenantLedger::Watch() {
 Task<absl::Status> TenantLedger::Close() {
   CO_RETURN_IF_ERROR(co_await CheckBalances());
   CO_RETURN_IF_ERROR(co_await CheckOrigins());
+  if (has_fees_) CO_RETURN_IF_ERROR(co_await CheckFees());
   CO_ASSIGN_OR_RETURN(const std::string kept,
                       co_await Ask(absl::StrCat("SELECT count(*) FROM ledger WHERE id = ANY ('{",
                                                 absl::StrJoin(acknowledged_, ","), "}')")));
@@ -204,6 +250,7 @@ void RunSqlTenants(simulated::Universe* universe) {
       [universe, stays_busy] { return ChargeBusyLeaders(universe, stays_busy ? 0.12 : 0.7); },
       500ms);
   for (int i = 0; i < 8; ++i) cluster.Begin(bank.Transfer());
+  cluster.Begin(bank.RaiseFees());
   cluster.Begin(bank.Watch());
   universe->RunFor(8s);
   Steering steering(
@@ -238,7 +285,8 @@ Scenario SqlTenantsScenario() {
   return {"sql-tenants",
           "the master splits busy plain tables between their tenants, under faults",
           RunSqlTenants,
-          {"steered.shardmaster.wait.order", "steered.txn.wait.split_entry"}};
+          {"steered.shardmaster.wait.order", "steered.txn.wait.split_entry", "txn.promised_read",
+           "sql.row_id_in_slice"}};
 }
 
 }  // namespace simulation

@@ -12,6 +12,7 @@ add_floor(
     layout/inheritance.cc
     key_space.cc
     layout/local_reads.cc
+    layout/row_id_slices.cc
     builtins/newer_names.cc
     objects/object.cc
     object_kinds.cc

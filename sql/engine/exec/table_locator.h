@@ -6,6 +6,8 @@
 #ifndef SQL_ENGINE_EXEC_TABLE_LOCATOR_H_
 #define SQL_ENGINE_EXEC_TABLE_LOCATOR_H_
 
+#include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -29,6 +31,11 @@ class TableLocator {
   virtual bool AsksAtOnce(const std::vector<const Table*>& /*partitions*/) const { return false; }
   // Whether a read of the table's rows goes to another region. A wrong answer costs only time.
   virtual bool IsDistant(const Table& /*table*/) const { return false; }
+  // Returns a new id for a row of a table with slices (row_id_slices.h), in a shard that the
+  // transaction writes already. Returns nullopt if an ordinary id must do.
+  virtual std::optional<int64_t> NewRowIdNearWrites(const Table& /*table*/) const {
+    return std::nullopt;
+  }
 };
 
 inline constexpr TableLocator kAllTablesNear{};

@@ -5,15 +5,21 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/interrupt.h"
+#include "runtime/world/experiments.h"
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/layout/local_reads.h"
+#include "sql/engine/catalog/layout/row_id_slices.h"
+#include "sql/engine/expression/functions/identifiers/row_ids.h"
 #include "sql/engine/frame/features.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/loop_access.h"
 #include "sql/engine/frame/passing_rows.h"
+#include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/migration/build_keys.h"
+#include "storage/key_space.h"
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/writes/sorted_rows.h"
 #include "txn/gateway/writes/write_reader.h"
 
@@ -86,6 +92,29 @@ bool LoopLinks::IsDistant(const Table& table) const {
   const Table& root = RootOf(catalog, *stored);
   const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
   return !leader || forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
+}
+
+std::optional<int64_t> LoopLinks::NewRowIdNearWrites(const Table& table) const {
+  const runtime::OnLoop on_loop;
+  const txn::WriteBuffer* const buffer = transaction_.writes();
+  if (buffer == nullptr) return std::nullopt;
+  // The first written key belongs to a table, unless it is a system row or an earlier row of this.
+  auto write = buffer->writes().lower_bound(storage::SystemRange().end);
+  if (write != buffer->writes().end() && TableOfKey(write->first) == table.id)
+    write = buffer->writes().lower_bound(TableRange(table.id).end);
+  if (write == buffer->writes().end()) return std::nullopt;
+  LoopShared& database = frame_.session().database;
+  const txn::ShardMap& map = database.gateway().map();
+  const std::optional<txn::ShardLocation> shard = map.Find(write->first);
+  if (!shard) return std::nullopt;
+  const txn::KeyRange all{StartOfSlice(table, 0), StartOfSlice(table, kRowIdSlices)};
+  const std::optional<txn::KeyRange> own = map.FindWithin(shard->group, all);
+  // Rows stay in the order of their inserts until the shard master has shared out the slices.
+  if (!own || *own == all) return std::nullopt;
+  database.world().experiments().Probe("sql.row_id_in_slice");
+  return database.row_ids().NextInSlices(ToTimestamptz(database.Now()),
+                                         FirstSliceFrom(table, own->start),
+                                         FirstSliceFrom(table, own->end));
 }
 
 // --- StatementReadPoint ---

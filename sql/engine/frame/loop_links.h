@@ -37,6 +37,7 @@ class LoopLinks final : public TableLocator, StatementReadPoint, RowMarks, Write
   absl::Status Reach(TableId table) const override;
   bool AsksAtOnce(const std::vector<const Table*>& partitions) const override;
   bool IsDistant(const Table& table) const override;
+  std::optional<int64_t> NewRowIdNearWrites(const Table& table) const override;
 
   bool has_read_point() const override { return read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;

@@ -1,7 +1,6 @@
 #include "txn/gateway/shortcuts/promised_reads.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "runtime/base/threshold.h"
 #include "runtime/world/network.h"
 #include "txn/calls/program_page.h"
+#include "txn/gateway/snapshots/promised_rows.h"
 #include "txn/gateway/snapshots/snapshot_reads.h"
 
 namespace txn {
@@ -21,8 +21,6 @@ namespace {
 
 // Each renewal of a safe time names all keys. A transaction with this many locks the further ones.
 constexpr runtime::Threshold kSparedLocksMax{1024, 2};
-// A commit does not rely on safe times that leave it less time than this.
-constexpr runtime::Duration kSafeTimeLeftMin = std::chrono::milliseconds(20);
 
 }  // namespace
 

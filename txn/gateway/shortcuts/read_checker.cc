@@ -47,7 +47,7 @@ Task<absl::StatusOr<Timestamp>> CheckAtReplicas(GatewayCore* core, const Duty* d
                      .local_reads = duty->ground == Ground::kSafeTime};
     read.wanted.versions = query.Within({shard->range});
     const absl::StatusOr<ReplicaRows> rows =
-        co_await core->replicas().Read(std::move(read), deadline);
+        co_await core->promised_rows().Read(std::move(read), deadline);
     if (IsWrongRange(rows.status())) {
       CO_RETURN_IF_ERROR(co_await core->Refresh(shard->group, rows.status(), deadline));
       continue;

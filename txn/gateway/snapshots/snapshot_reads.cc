@@ -98,7 +98,8 @@ void SnapshotReads::CountUse(GroupId group) {
 
 Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
   if (!read.wanted.versions && !read.local_reads) CountUse(read.group);
-  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows,
+                      co_await core_.promised_rows().Read(std::move(read), deadline));
   if (!timestamp_) timestamp_ = listed_.timestamp = rows.timestamp;
   co_return rows;
 }

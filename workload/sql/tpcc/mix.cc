@@ -24,9 +24,11 @@ uint64_t MixFigures::completed() const {
 Task<absl::Status> Mix::Run(runtime::Duration length) {
   CO_ASSIGN_OR_RETURN(const auto before, co_await CountRows());
   std::vector<Task<absl::Status>> clients;
+  const int64_t first = options_.first_home;
+  const int64_t homes = options_.last_home.value_or(options_.size.warehouses) - first + 1;
   for (int client = 0; client < options_.clients; ++client) {
     CO_ASSIGN_OR_RETURN(std::unique_ptr<SqlConnection> connection, co_await Connect());
-    clients.push_back(RunClient(std::move(connection), client % options_.size.warehouses + 1));
+    clients.push_back(RunClient(std::move(connection), first + client % homes));
   }
   const runtime::MonotonicTime began = runtime::Now();
   end_ = began + length;

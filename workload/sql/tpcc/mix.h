@@ -10,6 +10,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,8 +36,11 @@ inline constexpr std::array<Share, 5> kShares = {
 struct MixOptions {
   Size size;
   int clients = 1;
+  // The clients' home warehouses. Without a last one, they reach to the end.
+  int64_t first_home = 1;
+  std::optional<int64_t> last_home = {};
   // Each connection runs these statements first, unless they are empty.
-  std::string settings;
+  std::string settings = {};
   bool texts = false;  // The clients prepare no statement.
 };
 

@@ -78,9 +78,12 @@ constexpr OwnTable kLoadedTables[] = {
 };
 // clang-format on
 
-constexpr const char* kAfterLoad[] = {
+constexpr const char* kIndexes[] = {
     "CREATE INDEX customer_by_name ON tpcc.customer (c_w_id, c_d_id, c_last, c_first)",
-    "CREATE INDEX orders_by_customer ON tpcc.orders (o_w_id, o_d_id, o_c_id, o_id)",
+    "CREATE INDEX orders_by_customer ON tpcc.orders (o_w_id, o_d_id, o_c_id, o_id)"};
+constexpr char kInWarehouse[] = "interleave_in = 'tpcc.warehouse'";
+
+constexpr const char* kAfterLoad[] = {
     "ALTER TABLE tpcc.stock ADD FOREIGN KEY (s_w_id) REFERENCES tpcc.warehouse,"
     " ADD FOREIGN KEY (s_i_id) REFERENCES tpcc.item",
     "ALTER TABLE tpcc.district ADD FOREIGN KEY (d_w_id) REFERENCES tpcc.warehouse",
@@ -103,7 +106,24 @@ Task<absl::Status> RunDespiteConflicts(PatientClient* client, std::string text) 
   }
 }
 
-Task<absl::Status> ReplaceTables(PatientClient* client) {
+std::string CreateInterleaved(OwnTable table, Size size, int64_t shards) {
+  const absl::string_view name = table.name;
+  if (name == "tpcc.item") return CreateOwnTable(table, "local_reads = on");
+  if (name == "tpcc.warehouse") {
+    std::vector<std::string> cuts;
+    for (int64_t shard = 1; shard < shards; ++shard)
+      cuts.push_back(absl::StrCat("(", shard * size.warehouses / shards + 1, ")"));
+    return CreateOwnTable(
+        table, cuts.empty() ? "" : absl::StrCat("split_at = '", absl::StrJoin(cuts, ", "), "'"));
+  }
+  std::string definition = table.definition;
+  if (name == "tpcc.history")
+    definition += ", h_id bigint DEFAULT isochron_row_id(), PRIMARY KEY (h_w_id, h_id)";
+  table.definition = definition.c_str();
+  return CreateOwnTable(table, kInWarehouse);
+}
+
+Task<absl::Status> ReplaceTables(PatientClient* client, Size size, int64_t shards) {
   std::vector<OwnTable> tables(std::begin(kLoadedTables), std::end(kLoadedTables));
   tables.push_back(kSizeTable);
   std::vector<std::string> names;
@@ -115,7 +135,10 @@ Task<absl::Status> ReplaceTables(PatientClient* client) {
   }
   std::string text = absl::StrCat("CREATE SCHEMA IF NOT EXISTS tpcc; DROP TABLE IF EXISTS ",
                                   absl::StrJoin(names.rbegin(), names.rend(), ", "));
-  for (const OwnTable& table : kLoadedTables) absl::StrAppend(&text, "; ", CreateOwnTable(table));
+  for (const OwnTable& table : kLoadedTables) {
+    absl::StrAppend(&text, "; ",
+                    shards > 0 ? CreateInterleaved(table, size, shards) : CreateOwnTable(table));
+  }
   co_return co_await RunDespiteConflicts(client, std::move(text));
 }
 
@@ -255,10 +278,10 @@ Task<absl::Status> Loader::LoadOrders(int64_t warehouse, int64_t district) {
 
 }  // namespace
 
-Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed) {
+Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed, int64_t shards) {
   constexpr int64_t kWarehousesAtOnce = 8;
   PatientClient client(connector, {});
-  CO_RETURN_IF_ERROR(co_await ReplaceTables(&client));
+  CO_RETURN_IF_ERROR(co_await ReplaceTables(&client, size, shards));
   std::vector<std::unique_ptr<Loader>> loaders;
   std::vector<Task<absl::Status>> tasks;
   const int64_t shares = std::min(size.warehouses, kWarehousesAtOnce);
@@ -268,6 +291,10 @@ Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed) {
   }
   for (const absl::Status& done : co_await runtime::WhenAll(std::move(tasks))) {
     CO_RETURN_IF_ERROR(done);
+  }
+  for (std::string index : kIndexes) {
+    if (shards > 0) absl::StrAppend(&index, " WITH (", kInWarehouse, ")");
+    CO_RETURN_IF_ERROR(co_await RunDespiteConflicts(&client, std::move(index)));
   }
   for (const char* const statement : kAfterLoad) {
     CO_RETURN_IF_ERROR(co_await RunDespiteConflicts(&client, statement));

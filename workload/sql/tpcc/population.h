@@ -14,7 +14,11 @@ namespace workload::tpcc {
 
 // Replaces the nine tables, fills them, and adds their indexes and foreign keys. Fails with 42P07
 // if a user's table has one of the names.
-runtime::Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed);
+//
+// With `shards`, it gives Isochron the layout that an expert would: all rows and index entries are
+// interleaved in their warehouses, which are split into so many shards. The items get local reads.
+runtime::Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed,
+                                 int64_t shards = 0);
 
 // Returns the size that was loaded, or FAILED_PRECONDITION if no load has finished.
 runtime::Task<absl::StatusOr<Size>> LoadedSize(SqlConnector* connector);

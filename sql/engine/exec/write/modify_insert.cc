@@ -6,6 +6,7 @@
 
 #include "runtime/admission/memory_user.h"
 #include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/layout/row_id_slices.h"
 #include "sql/engine/exec/pacing.h"
 #include "sql/engine/exec/spill/kept_buffer.h"
 #include "sql/engine/exec/step.h"
@@ -146,7 +147,18 @@ class InsertCursor final : public Cursor {
     }
     co_return absl::OkStatus();
   }
+  // Replaces hidden row ids by others that spare the transaction a further shard (SH-SLICES).
+  void MoveNearWrites(Batch* rows) const {
+    const Table& table = *plan_.rules->table;
+    if (!HasSlices(table)) return;
+    for (Row& row : *rows) {
+      const std::optional<int64_t> id = context_.rows->locator().NewRowIdNearWrites(table);
+      if (!id) return;
+      row[table.primary().columns.front().column] = Datum(*id);
+    }
+  }
   Task<absl::Status> Write(Batch* rows) {
+    MoveNearWrites(rows);
     for (Row& row : *rows) {
       if (!changer_.waits(Trigger::kInsert)) {
         CO_RETURN_IF_ERROR(changer_.PrepareAtOnce(&row));

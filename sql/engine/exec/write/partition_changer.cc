@@ -7,6 +7,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/catalog/layout/across_partitions.h"
+#include "sql/engine/catalog/layout/row_id_slices.h"
 #include "sql/engine/exec/open_partitions.h"
 #include "sql/engine/exec/write/constraint_queue.h"
 #include "sql/engine/plan/bind/table_expression.h"
@@ -106,7 +107,11 @@ absl::StatusOr<PartitionChanger::Routed> PartitionChanger::InLeaf(size_t leaf, c
   routed.row = rows_.ValuesFor(routed.leaf, row);
   const Table& table = *rows_.LeafAt(routed.leaf).table;
   const size_t first_key = table.primary().columns.front().column;
-  if (table.columns[first_key].hidden) routed.row[first_key] = Datum(context_.session->NewRowId());
+  if (!table.columns[first_key].hidden) return routed;
+  // A replay must draw as often as the first attempt, wherever the shards are by then.
+  const int64_t id = context_.session->NewRowId();
+  const TableLocator& locator = HasSlices(table) ? context_.rows->locator() : kAllTablesNear;
+  routed.row[first_key] = Datum(locator.NewRowIdNearWrites(table).value_or(id));
   return routed;
 }
 

@@ -1,0 +1,78 @@
+// TPC-C on plain tables, on six simulated nodes that have a budget of CPU time. The shard master
+// must find the warehouses, although all read the items and the history has no key.
+#include "simulation/nodes/loaded/order_entry.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "simulation/nodes/loaded/fitted_costs.h"
+#include "simulation/nodes/loaded/loaded_cluster.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+class OrderEntryTest : public testing::Test {
+ protected:
+  static constexpr int kNodes = 6;
+
+  std::string Ask(const std::string& text) {
+    const absl::StatusOr<workload::SqlResult> result = cluster_.Ask(text);
+    if (!result.ok()) return std::string(result.status().message());
+    return result->rows.empty() ? "" : result->rows[0][0].value_or("NULL");
+  }
+  void Await(const std::string& text, const std::string& wanted) {
+    for (int tries = 0; tries < 45 && Ask(text) != wanted; ++tries)
+      ASSERT_EQ(cluster_.RunFor(2s), absl::OkStatus());
+    ASSERT_EQ(Ask(text), wanted) << text;
+  }
+  double Count(const char* counter) {
+    double sum = 0;
+    for (const auto& [id, node] : cluster_.universe().nodes())
+      sum += static_cast<double>(node->metrics().GetCounter(counter, "", {}).value());
+    return sum;
+  }
+
+  LoadedCluster cluster_{1, {kNodes, 1, 1, 1ms, 1ms}};
+};
+
+TEST_F(OrderEntryTest, EachNodeGetsItsWarehouseAndWritesOfTheItemsEndTheirLocalReads) {
+  OrderEntry& orders = cluster_.order_entry();
+  ASSERT_EQ(cluster_.Open(), absl::OkStatus());
+  ASSERT_EQ(orders.Load({.warehouses = kNodes, .items = 200, .customers = 10}, 0),
+            absl::OkStatus());
+  NodeCosts costs = FittedCosts();
+  cluster_.Limit(std::move(costs.work), {.cores = 0.0625, .background = costs.background});
+  for (uint32_t node = 1; node <= kNodes; ++node)
+    orders.AddClients(runtime::NodeId(node), 4, node, node);
+
+  Await("SELECT count(DISTINCT leader) FROM isochron.shards WHERE tables ~ 'warehouse'", "6");
+  EXPECT_EQ(Ask("SELECT string_agg(what, '; ') FROM isochron.operations WHERE kind ~ 'local'"),
+            "shard 2: begin local reads at tpcc.item");
+  ASSERT_EQ(cluster_.RunFor(10s), absl::OkStatus());
+  const double entries = Count("isochron_paxos_proposals_total");
+  const double calls = Count("isochron_calls_total");
+  const uint64_t before = orders.completed();
+  ASSERT_EQ(cluster_.RunFor(10s), absl::OkStatus());
+  const auto transactions = static_cast<double>(orders.completed() - before);
+  ASSERT_GT(transactions, 500);
+  // A tenth of the transactions use a second warehouse.
+  EXPECT_LT((Count("isochron_paxos_proposals_total") - entries) / transactions, 1.4) << "SH-SLICES";
+  EXPECT_LT((Count("isochron_calls_total") - calls) / transactions, 2.5) << "TX-PROMISED-ROWS";
+
+  const std::string ended = "SELECT count(*) FROM isochron.operations WHERE kind ~ 'end local'";
+  for (int writes = 0; writes < 200 && Ask(ended) == "0"; ++writes)
+    ASSERT_EQ(Ask("UPDATE tpcc.item SET i_price = i_price + 0.01 WHERE i_id = 7"), "");
+  EXPECT_EQ(Ask(ended), "1") << "SH-COMMON";
+  ASSERT_EQ(cluster_.StopClients(), absl::OkStatus());
+  EXPECT_EQ(orders.Check(), absl::OkStatus());
+  EXPECT_EQ(Ask("SELECT count(*) FROM isochron.check()"), "0");
+}
+
+}  // namespace
+}  // namespace simulation
