@@ -154,6 +154,7 @@ absl::StatusOr<std::unique_ptr<RealWorld>> RealWorld::Create(RealWorldOptions op
   for (int i = 0; i < loops + parts->options.session_loops; ++i) {
     parts->loops.push_back(
         std::make_unique<Loop>(seeds.Next(), i < loops ? nullptr : &parts->cores, i));
+    parts->loops.back()->CountGuestsIn(&parts->metrics);
     RETURN_IF_ERROR(parts->loops.back()->Start());
   }
   parts->helpers = std::make_unique<HelperThreads>(parts->options.helper_threads, &parts->throttle);
@@ -182,8 +183,8 @@ runtime::Task<absl::StatusOr<uint32_t>> RealWorld::AskEdition(std::string addres
 runtime::ProcessorTime RealWorld::ReadProcessorTime() {
   runtime::ProcessorTime time = parts_->throttle.ReadProcessorTime();
   for (const std::unique_ptr<Loop>& loop : parts_->loops) {
-    const std::optional<clockid_t> clock = loop->ThreadClock();
-    if (clock) time.loops.push_back(ReadClock(*clock));
+    if (const std::optional<runtime::Duration> used = loop->ReadCpuTime())
+      time.loops.push_back(*used);
   }
   return time;
 }

@@ -1,7 +1,7 @@
 // LoadMeter: counts a shard's requests. On demand it also samples whole transactions, so that the
 // shard master can split the shard where it cuts few of them.
 //
-// Cost:        Count() is one addition, unless somebody has asked for samples in the last half
+// Cost:        Count() only adds, unless somebody has asked for samples in the last half
 //              minute. It then copies about 800 keys a second, at any rate of requests.
 // Decay:       rates are moving averages. A new sample replaces the oldest.
 // Start:       the meter restarts when the leader or the range changes. Averages are unbiased from
@@ -16,6 +16,7 @@
 
 #include "absl/types/span.h"
 #include "runtime/base/time.h"
+#include "runtime/metrics/metrics.h"
 #include "storage/key_range.h"
 #include "txn/kernel/load_sample.h"
 #include "txn/kernel/lock.h"
@@ -25,14 +26,17 @@ namespace txn {
 
 class LoadMeter {
  public:
+  // The meter also adds its requests to `total`, if there is one.
+  explicit LoadMeter(runtime::Counter* total = nullptr) : total_(total) {}
+
   // Counts a request for each lock.
   void Count(const TransactionId& id, absl::Span<const Lock> locks) {
-    requests_ += locks.size();
+    CountRequests(locks.size());
     if (stride_ != 0) Sample(id, locks);
   }
   // Counts a request for each range of a read without locks.
   void Count(absl::Span<const KeyRange> ranges) {
-    requests_ += ranges.size();
+    CountRequests(ranges.size());
     if (stride_ != 0) Sample(ranges);
   }
   // Counts an applied command.
@@ -76,12 +80,17 @@ class LoadMeter {
     LoadSample sample;
   };
 
+  void CountRequests(size_t count) {
+    requests_ += count;
+    if (total_ != nullptr) total_->Add(static_cast<double>(count));
+  }
   void Sample(const TransactionId& id, absl::Span<const Lock> locks);
   void Sample(absl::Span<const KeyRange> ranges);
   LoadSample* BeginSample(const TransactionId& id);
   void AddTouch(const KeyRange& range, bool writes, LoadSample* sample);
   void StopSampling();
 
+  runtime::Counter* total_;
   uint64_t requests_ = 0;
   uint64_t writes_ = 0;
   uint64_t bytes_written_ = 0;

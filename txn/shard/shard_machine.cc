@@ -38,7 +38,12 @@ ShardMachine::ShardMachine(runtime::World* world, truetime::TrueTime* truetime,
       state_(group, founding, options_.recent_outcomes_max),
       descriptor_(std::move(founding)),
       cache_(pool != nullptr ? std::move(pool)
-                             : std::make_shared<RowCachePool>(options_.row_cache_bytes)) {}
+                             : std::make_shared<RowCachePool>(options_.row_cache_bytes)),
+      load_(&world->metrics().GetCounter("isochron_shard_requests_total",
+                                         "Keys and ranges that replicas were asked to lock or read",
+                                         {})),
+      applied_rows_(world->metrics().GetCounter("isochron_shard_applied_rows_total",
+                                                "Row versions that replicas have applied", {})) {}
 
 // --- Command results and outcomes ---
 
@@ -212,6 +217,7 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     }
   }
   if (batch->versions() > 0) written_slot_ = std::max(written_slot_, commands.back().slot);
+  applied_rows_.Add(static_cast<double>(batch->versions()));
   newest_written_ = std::max(newest_written_, batch->newest());
   load_.CountInstalled(state_.TakeInstalledBytes());
   if (!batch->adopted_ranges().empty()) world_.experiments().Probe("txn.file_installed");

@@ -246,6 +246,7 @@ class ShardMachine final : public paxos::StateMachine {
   KeyJournal journal_{group_};
   bool leading_ = false;
   LoadMeter load_;
+  runtime::Counter& applied_rows_;
   absl::Status trouble_;  // The last decoding error, kept so that it is logged only once.
   // The results of the batch in progress.
   std::vector<std::pair<storage::Slot, CommandResult>> decided_;

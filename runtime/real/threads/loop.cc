@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/check.h"
 #include "runtime/base/stack.h"
+#include "runtime/real/threads/real_throttle.h"
 #include "runtime/real/threads/session_thread.h"
 #include "runtime/real/threads/socket_watch.h"
 #include "runtime/real/threads/thread_name.h"
@@ -50,6 +52,34 @@ bool AddToEpoll(int epoll, int fd, uint64_t tag, uint32_t events) {
 }
 
 }  // namespace
+
+// Measures the CPU time that a thread spends on a loop that is not its own. A reading of the
+// thread's clock is a system call, so a few turns stand for all.
+class Loop::GuestTurn {
+ public:
+  GuestTurn(Loop* loop, runtime::Counter* seconds) : loop_(*loop), seconds_(seconds) {
+    if (++turns_ % kMeasuredEvery == 0) began_ = ReadClock(CLOCK_THREAD_CPUTIME_ID);
+  }
+  GuestTurn(const GuestTurn&) = delete;
+  GuestTurn& operator=(const GuestTurn&) = delete;
+  ~GuestTurn() {
+    if (!began_) return;
+    const Duration ended = ReadClock(CLOCK_THREAD_CPUTIME_ID);
+    const Duration reading = ReadClock(CLOCK_THREAD_CPUTIME_ID) - ended;
+    const Duration time = kMeasuredEvery * std::max(ended - *began_ - reading, Duration());
+    loop_.guest_nanoseconds_.fetch_add(time.count(), std::memory_order_relaxed);
+    if (seconds_ != nullptr) seconds_->Add(std::chrono::duration<double>(time).count());
+  }
+
+ private:
+  // It is a prime, so that the steps of a repeated transaction are all measured.
+  static constexpr int kMeasuredEvery = 31;
+  static inline constinit thread_local uint64_t turns_ = 0;
+
+  Loop& loop_;
+  runtime::Counter* const seconds_;
+  std::optional<Duration> began_;
+};
 
 Loop::~Loop() {
   CHECK(threads_.empty()) << "a loop was not stopped";
@@ -124,6 +154,7 @@ void Loop::Visit() {
     if (stopping_ || owned_ || inbox_.empty()) return;
     owned_ = true;
   }
+  const GuestTurn turn(this, session_guests_);
   RunAndRelease(kGuestTurn);
 }
 
@@ -143,6 +174,7 @@ void Loop::Deliver(Work work) {
     if (owned_) return;
     owned_ = true;
   }
+  const GuestTurn turn(this, other_guests_);
   RunAndRelease(kGuestTurn);
 }
 
@@ -162,6 +194,7 @@ bool Loop::TryBorrow(absl::FunctionRef<void()> work) {
     owned_ = true;
   }
   {
+    const GuestTurn turn(this, session_guests_);
     const RunningHere here(this);
     work();
     EndGathering();
@@ -183,12 +216,22 @@ MonotonicTime Loop::Now() {
   return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
-std::optional<clockid_t> Loop::ThreadClock() {
+std::optional<Duration> Loop::ReadCpuTime() {
   MutexLock lock(&mutex_);
   clockid_t clock{};
   if (cores_ != nullptr || threads_.empty()) return std::nullopt;
   if (pthread_getcpuclockid(threads_.front(), &clock) != 0) return std::nullopt;
-  return clock;
+  return ReadClock(clock) + Duration(guest_nanoseconds_.load(std::memory_order_relaxed));
+}
+
+void Loop::CountGuestsIn(runtime::Metrics* metrics) {
+  const auto counter = [metrics](const char* threads) {
+    return &metrics->GetCounter("isochron_loop_guest_seconds_total",
+                                "Processor time of other threads while they ran a shard loop",
+                                {{"threads", threads}});
+  };
+  session_guests_ = counter("sessions");
+  other_guests_ = counter("other");
 }
 
 absl::Status Loop::ReplaceResident() {

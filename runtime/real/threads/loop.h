@@ -34,6 +34,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/base/random.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/threads/mutex.h"
 #include "runtime/real/threads/patient_sockets.h"
@@ -91,13 +92,17 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   // The loop's own stream of random numbers; for its owner only.
   runtime::Random& random() { return random_; }
 
-  // The clock of the CPU time of the loop's own thread, which does nearly all work of a busy loop.
-  // Absent for a session loop, and after Stop().
-  std::optional<clockid_t> ThreadClock();
+  // The CPU time of the loop's own thread, and an estimate of what other threads have spent as its
+  // owners. Absent for a session loop, and after Stop().
+  std::optional<runtime::Duration> ReadCpuTime();
+  // Also adds that estimate to a counter. Call it before Start().
+  void CountGuestsIn(runtime::Metrics* metrics);
 
  private:
   friend class SessionThread;
   friend class SocketWatch;
+
+  class GuestTurn;
 
   // A thread that waits in Return().
   struct Returning {
@@ -181,6 +186,11 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   runtime::HeapLimits heap_limits_;
   uint64_t watches_made_ = 0;
   absl::flat_hash_map<uint64_t, SocketWatch*> watches_;
+
+  // The CPU time of the other threads that have owned the loop.
+  std::atomic<int64_t> guest_nanoseconds_ = 0;
+  runtime::Counter* session_guests_ = nullptr;
+  runtime::Counter* other_guests_ = nullptr;
 
   // Set by Start(), used by any thread.
   FileDescriptor epoll_fd_;

@@ -10,6 +10,7 @@
 #include "runtime/admission/throttle.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/real/threads/cores.h"
+#include "runtime/real/threads/real_throttle.h"
 #include "runtime/tasks/borrow.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/interrupt.h"
@@ -296,6 +297,28 @@ TEST(SessionLoopTest, ABorrowerOvertakesAPostWhichStillRuns) {
   int counter = 0;
   EXPECT_TRUE(world->RunUntilDone(
       runtime::RunOn(&world->loop(1), OvertakePost(&world->loop(0), &counter))));
+}
+
+// Borrows `first` for a thousand computations, and returns their CPU time.
+Task<runtime::Duration> ComputeAsGuest(Executor* first) {
+  const runtime::LoopBorrower borrower(first);
+  runtime::Duration used{};
+  for (int left = 1000; left > 0; (co_await runtime::Yield()).IgnoreError()) {
+    borrower.TryRun([&] {
+      const runtime::Duration began = ReadClock(CLOCK_THREAD_CPUTIME_ID);
+      while (ReadClock(CLOCK_THREAD_CPUTIME_ID) - began < 50us) continue;
+      used += 50us;
+      --left;
+    });
+  }
+  co_return used;
+}
+
+TEST(SessionLoopTest, TheTimeOfABorrowerCountsForTheBorrowedLoop) {
+  const auto world = WorldWithSessionLoops();
+  const runtime::Duration used =
+      world->RunUntilDone(runtime::RunOn(&world->loop(1), ComputeAsGuest(&world->loop(0))));
+  EXPECT_GT(world->ReadProcessorTime().loops.at(0), 0.8 * used);
 }
 
 }  // namespace
