@@ -11,18 +11,20 @@ ZONES = 3
 # The kinds of work that have a cost, and the counters of a real node that count them.
 COUNTERS = {
     "request": "isochron_sql_request_seconds_count",
+    "shard request": "isochron_shard_requests_total",
     "call made": "isochron_calls_total",
     "call served": "isochron_calls_served_total",
     "message sent": "isochron_messages_sent_total",
     "message received": "isochron_messages_received_total",
     "entry proposed": "isochron_paxos_proposals_total",
     "entry applied": "isochron_paxos_applied_total",
+    "row applied": "isochron_shard_applied_rows_total",
     "log sync": "isochron_log_batches_total",
 }
 OUTCOMES = {"commit": "isochron_sql_commits_total", "lead lost": "isochron_paxos_leads_lost_total"}
 
 # A node's totals: one for each of COUNTERS and OUTCOMES, and the CPU seconds "cpu" of all its
-# threads and "on_loop" of its loops.
+# threads, of its "session loops" and of its "shard loops".
 Totals = dict[str, float]
 
 
@@ -33,6 +35,7 @@ class Shape:
     sql_loops: int
     cores: float  # The quota of a node.
     seed: int
+    sync: float = 0.001  # The mean seconds in which a simulated disk syncs.
 
 
 class Nodes(Protocol):

@@ -13,7 +13,8 @@ from nodes import COUNTERS, EPSILON, OUTCOMES, ZONES, Shape, Totals
 from own_processors import OwnProcessors
 from work import Script
 
-LOOP_THREADS = ("loop", "sessions")
+LOOP_THREADS = {"loop": "shard loops", "sessions": "session loops"}
+GUESTS = 'isochron_loop_guest_seconds_total{{threads="{}"}}'
 # The master gives no leader to a node whose machine has no idle time. Here that would depend on the
 # other nodes and the clients. So a node gets an empty /proc/stat, and judges by its quota alone.
 OWN_MACHINE = (
@@ -21,20 +22,28 @@ OWN_MACHINE = (
 )
 
 
-def _read_counters(node: Node) -> Totals:
+def _read_totals(node: Node) -> Totals:
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with direct.open(f"http://{node.host}:{node.ports[2]}/metrics", timeout=LIMIT) as page:
         values = dict(line.rpartition(" ")[::2] for line in page.read().decode().splitlines())
-    return {kind: float(values[name]) for kind, name in (COUNTERS | OUTCOMES).items()}
+    # A node without replicas lacks the counters of shards.
+    totals = {kind: float(values.get(name, 0)) for kind, name in (COUNTERS | OUTCOMES).items()}
+    totals |= _read_cpu(node)
+    # Other threads run a shard loop while it is idle. A busy loop has to do that work itself.
+    sessions, others = (float(values[GUESTS.format(name)]) for name in ("sessions", "other"))
+    totals["session loops"] -= sessions
+    totals["shard loops"] += sessions + others
+    return totals
 
 
 def _read_cpu(node: Node) -> Totals:
     # This is the id that clock_getcpuclockid() gives for a process on Linux.
-    totals = {"cpu": time.clock_gettime(~node.process.pid << 3 | 2), "on_loop": 0.0}
+    totals = {"cpu": time.clock_gettime(~node.process.pid << 3 | 2)}
+    totals |= dict.fromkeys(LOOP_THREADS.values(), 0.0)
     for thread in Path(f"/proc/{node.process.pid}/task").iterdir():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # A helper has ended.
-            if (thread / "comm").read_text("ascii").strip() in LOOP_THREADS:
-                totals["on_loop"] += int((thread / "schedstat").read_text("ascii").split()[0]) / 1e9
+            if loops := LOOP_THREADS.get((thread / "comm").read_text("ascii").strip()):
+                totals[loops] += int((thread / "schedstat").read_text("ascii").split()[0]) / 1e9
     return totals
 
 
@@ -52,7 +61,10 @@ class RealNodes:
 
     def start(self) -> None:
         flags = ["--shard-loops", str(self._shape.loops), "--sql-loops", str(self._shape.sql_loops)]
-        start_cluster(self._nodes, *flags)
+        if len(self._nodes) == 1:
+            self._nodes[0].start(*flags)
+        else:
+            start_cluster(self._nodes, *flags)
 
     def sql(self, text: str) -> list[list[str]]:
         return [line.split("|") for line in self._nodes[0].sql(text)]
@@ -89,7 +101,7 @@ class RealNodes:
                 raise RuntimeError(f"a client has failed:\n{text}")
 
     def read(self) -> list[Totals]:
-        return [_read_counters(node) | _read_cpu(node) for node in self._nodes]
+        return [_read_totals(node) for node in self._nodes]
 
     def stop(self) -> None:
         while self._clients:

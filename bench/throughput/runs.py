@@ -25,8 +25,9 @@ class Plan:
     def __str__(self) -> str:
         shape = self.shape
         return (
-            f"{self.work}, {self.layout}: nodes {shape.nodes}, loops {shape.loops}, cores"
-            f" {shape.cores:g}, clients {self.clients} on each node, branches {self.branches}"
+            f"{self.work}, {self.layout}: nodes {shape.nodes}, loops {shape.loops}, session loops"
+            f" {shape.sql_loops}, cores {shape.cores:g}, clients {self.clients} on each node,"
+            f" branches {self.branches}"
         )
 
 
@@ -69,6 +70,8 @@ def figures(windows: list[Window]) -> dict[str, float]:
         "messages": each("message sent"),
         "syncs": each("log sync"),
         "CPU µs": each("cpu") * 1e6,
+        "session µs": each("session loops") * 1e6,
+        "shard µs": each("shard loops") * 1e6,
         "busiest %": 100 * max(node["cpu"] for node in nodes) / sum(node["cpu"] for node in nodes),
         "shards": windows[-1].shards,
         "leaders": windows[-1].leaders,

@@ -12,7 +12,6 @@ from work import Script
 
 # Simulated clients do not pass the wire protocol, which counts the requests of real ones.
 SIMULATED_COUNTERS = COUNTERS | {"request": "isochron_simulated_requests_total"}
-SYNC = 0.001  # The mean seconds of a disk's sync.
 
 
 class SimulatedNodes:
@@ -22,7 +21,7 @@ class SimulatedNodes:
         self._costs = costs
         self._ask(
             "start", nodes=shape.nodes, shard_loops=shape.loops, session_loops=shape.sql_loops,
-            epsilon=EPSILON, sync=SYNC, seed=shape.seed,
+            epsilon=EPSILON, sync=shape.sync, seed=shape.seed,
         )
 
     def _ask(self, action: str, **arguments: object) -> Any:
@@ -66,8 +65,11 @@ class SimulatedNodes:
 
     def read(self) -> list[Totals]:
         counters = SIMULATED_COUNTERS | OUTCOMES
+        first = self._shape.loops
         return [
-            dict(zip(counters, node["counters"]), cpu=node["cpu"], on_loop=sum(node["loops"]))
+            dict(zip(counters, node["counters"]), cpu=node["cpu"])
+            | {"shard loops": sum(node["loops"][:first]),
+               "session loops": sum(node["loops"][first:])}
             for node in self._ask("read", counters=list(counters.values()))["nodes"]
         ]
 

@@ -6,8 +6,9 @@
   by-hand    the tables are interleaved in `branch`, and each loop of each node leads a part of it
 
 Each run prints a line for each window of time. Entries, calls, messages, syncs and CPU time are
-those of all nodes for one transaction. "busiest" is one node's share of the CPU time, and
-"lost" counts the times that a leader has stopped leading.
+those of all nodes for one transaction. "session" and "shard" are the parts of the CPU time that
+these loops take. "busiest" is one node's share of the CPU time, and "lost" counts the times that a
+leader has stopped leading.
 """
 
 import argparse
@@ -34,7 +35,7 @@ PLACES = ("simulated", "real")
 BRANCHES, CLIENTS = 30, 32  # For each shard loop of each node.
 # The figures that are printed, and their decimals.
 DECIMALS = {"a second": 0, "entries": 2, "calls": 2, "messages": 2, "syncs": 2, "CPU µs": 0,
-            "busiest %": 0, "shards": 0, "leaders": 0, "lost": 0}
+            "session µs": 0, "shard µs": 0, "busiest %": 0, "shards": 0, "leaders": 0, "lost": 0}
 
 
 def positive(text: str) -> int:
@@ -56,6 +57,8 @@ def parse_flags() -> argparse.Namespace:
     add("--layout", nargs="+", choices=LAYOUTS, default=LAYOUTS, help="default: both")
     add("--nodes", nargs="+", type=positive, default=[6], help="default: 6")
     add("--loops", nargs="+", type=positive, default=[1], help="shard loops of a node; default: 1")
+    add("--sql-loops", nargs="+", type=positive, default=[None],
+        help="session loops of a node; default: one for each core")
     add("--seed", nargs="+", type=positive, default=[1], help="default: 1")
     add("--cores", type=float, default=0.125, help="the quota of a node; default: %(default)s")
     add("--clients", nargs="+", type=positive, default=[None],
@@ -65,6 +68,8 @@ def parse_flags() -> argparse.Namespace:
     add("--window", type=positive, default=5, help="the seconds of a line; default: %(default)s")
     add("--slower", type=positive, default=1,
         help="multiplies the simulated costs, so that fewer transactions fill whole cores")
+    add("--sync", type=positive, default=1,
+        help="the milliseconds of a simulated disk's sync; default: %(default)s")
     add("--operations", action="store_true", help="list what the shard master has done")
     add("--fit", action="store_true", help="fit the costs to the real runs, and rewrite costs.json")
     add("--json", type=Path, help="write all windows of all runs to this file")
@@ -77,19 +82,22 @@ def parse_flags() -> argparse.Namespace:
         parser.error("--branches must give each loop of each node a branch")
     if flags.fit and list(flags.on) != ["real"]:
         parser.error("--fit needs --on real")
-    if "real" in flags.on and (min(flags.nodes) < ZONES or flags.slower > 1):
-        parser.error(f"real runs need at least {ZONES} nodes, and cannot be --slower")
+    if "real" in flags.on and (2 in flags.nodes or flags.slower > 1):
+        parser.error(f"real runs need one node or at least {ZONES}, and cannot be --slower")
     return flags
 
 
 def list_runs(flags: argparse.Namespace) -> Iterable[Run]:
     # All runs get the load of the most loops, so that their rates can be compared.
     most = max(flags.loops)
-    for work, layout, nodes, loops, clients, seed, where in itertools.product(
-        flags.work, flags.layout, flags.nodes, flags.loops, flags.clients, flags.seed, flags.on
+    for work, layout, nodes, loops, sql_loops, clients, seed, where in itertools.product(
+        flags.work, flags.layout, flags.nodes, flags.loops, flags.sql_loops, flags.clients,
+        flags.seed, flags.on,
     ):
         plan = Plan(
-            work, layout, Shape(nodes, loops, math.ceil(flags.cores), flags.cores, seed),
+            work, layout,
+            Shape(nodes, loops, sql_loops or math.ceil(flags.cores), flags.cores, seed,
+                  flags.sync / 1000),
             flags.branches or BRANCHES * nodes * most, clients or CLIENTS * most,
             flags.seconds, flags.window,
         )
@@ -107,7 +115,7 @@ def start(flags: argparse.Namespace, run: Run) -> ContextManager[Nodes]:
 
 
 def line(label: str, cells: Iterable[str], width: int = 7) -> None:
-    print(f"{label:<{width}}" + "".join(f"{cell:>10}" for cell in cells), flush=True)
+    print(f"{label:<{width}}" + "".join(f"{cell:>11}" for cell in cells), flush=True)
 
 
 def cells_of(values: dict[str, float]) -> list[str]:
@@ -122,11 +130,11 @@ def summarize(runs: list[Run]) -> None:
     """Prints a line for each run, and the error of each simulated run that has a real twin."""
     labels = [
         f"{run.plan.work} {run.plan.layout} {run.plan.shape.nodes}x{run.plan.shape.loops}"
-        f"x{run.plan.clients}"
+        f"+{run.plan.shape.sql_loops}x{run.plan.clients}"
         f" seed {run.plan.shape.seed} {run.where}" for run in runs
     ]
     width = max(map(len, labels))
-    print("\nThe last third of each run, with NODESxLOOPSxCLIENTS")
+    print("\nThe last third of each run, with NODESxLOOPS+SQL_LOOPSxCLIENTS")
     line("", DECIMALS, width)
     for label, run in zip(labels, runs):
         line(label, cells_of(run.ending()), width)

@@ -3,6 +3,7 @@
 import json
 import math
 from pathlib import Path
+from typing import Sequence
 
 from nodes import COUNTERS, Totals
 
@@ -10,7 +11,14 @@ FILE = Path(__file__).resolve().parents[2] / "simulation/nodes/loaded/costs.json
 # The time that passes. Its cost is what a node uses in a second without work.
 BACKGROUND = "second"
 KINDS = (*COUNTERS, BACKGROUND)
-# The fit gives both ends of a call or a message one cost, because their counts rise together.
+# A simulated loop pays for the counters that it raises, so the time of each kind of loop is fitted
+# to those alone.
+SESSION_KINDS = ("request", "call made")
+KINDS_OF_LOOPS = {
+    "session loops": (*SESSION_KINDS, BACKGROUND),
+    "shard loops": tuple(kind for kind in KINDS if kind not in SESSION_KINDS),
+}
+# A fit gives both ends of a call or a message one cost, because their counts rise together.
 SAME_COST = {"call served": "call made", "message received": "message sent"}
 SWEEPS_MAX = 1_000_000
 
@@ -54,18 +62,28 @@ def least_squares(rows: list[list[float]], targets: list[float]) -> list[float]:
     raise RuntimeError("the samples do not tell the kinds of work apart")
 
 
-def fit(samples: list[Totals]) -> Costs:
-    """Each sample is what one node has counted and used in a window of time."""
-    column_of = {kind: KINDS.index(SAME_COST.get(kind, kind)) for kind in KINDS}
+def _fit_part(samples: list[Totals], kinds: Sequence[str], times: list[float]) -> dict[str, float]:
+    """Returns the microseconds of each kind with which `kinds` explain the times."""
+    column_of = {kind: KINDS.index(SAME_COST.get(kind, kind)) for kind in kinds}
     rows = [[0.0] * len(KINDS) for _ in samples]
     for row, sample in zip(rows, samples):
         for kind, column in column_of.items():
             row[column] += sample[kind]
-    on_loop = least_squares(rows, [sample["on_loop"] for sample in samples])
-    beside = least_squares(rows, [sample["cpu"] - sample["on_loop"] for sample in samples])
+    weights = least_squares(rows, times)
+    return {kind: weights[column_of[kind]] * 1e6 if kind in kinds else 0 for kind in KINDS}
+
+
+def fit(samples: list[Totals]) -> Costs:
+    """Each sample is what one node has counted and used in a window of time."""
+    on_loops = [_fit_part(samples, kinds, [sample[loops] for sample in samples])
+                for loops, kinds in KINDS_OF_LOOPS.items()]
+    beside = _fit_part(samples, KINDS, [
+        sample["cpu"] - sum(sample[loops] for loops in KINDS_OF_LOOPS) for sample in samples
+    ])
     return {
-        kind: {"on_loop": round(on_loop[column] * 1e6, 1), "beside": round(beside[column] * 1e6, 1)}
-        for kind, column in column_of.items()
+        kind: {"on_loop": round(sum(part[kind] for part in on_loops), 1),
+               "beside": round(beside[kind], 1)}
+        for kind in KINDS
     }
 
 

@@ -45,10 +45,13 @@ class Fit(unittest.TestCase):
         draw = random.Random(1)
         costs = {kind: {"on_loop": draw.randint(0, 99), "beside": draw.randint(0, 99)}
                  for kind in work_costs.KINDS}
-        costs |= {kind: costs[other] for kind, other in work_costs.SAME_COST.items()}
+        costs["message received"] = costs["message sent"]
+        costs["call served"]["beside"] = costs["call made"]["beside"]
         samples = [{kind: draw.uniform(0, 1000) for kind in costs} for _ in range(40)]
         for sample in samples:
-            sample["on_loop"] = sum(sample[kind] * costs[kind]["on_loop"] for kind in costs) / 1e6
+            times = {kind: sample[kind] * costs[kind]["on_loop"] / 1e6 for kind in costs}
+            sample["session loops"] = sum(times[kind] for kind in work_costs.SESSION_KINDS)
+            sample["shard loops"] = sum(times.values()) - sample["session loops"]
             sample["cpu"] = work_costs.predict(costs, sample)
         self.assertEqual(work_costs.fit(samples), costs)
 

@@ -15,12 +15,14 @@ NodeCosts FittedCosts() {
   // The kinds of work, and the counters of a simulated node that count them.
   static constexpr auto kCounters = std::to_array<std::pair<const char*, const char*>>({
       {"request", "isochron_simulated_requests_total"},
+      {"shard request", "isochron_shard_requests_total"},
       {"call made", "isochron_calls_total"},
       {"call served", "isochron_calls_served_total"},
       {"message sent", "isochron_messages_sent_total"},
       {"message received", "isochron_messages_received_total"},
       {"entry proposed", "isochron_paxos_proposals_total"},
       {"entry applied", "isochron_paxos_applied_total"},
+      {"row applied", "isochron_shard_applied_rows_total"},
       {"log sync", "isochron_log_batches_total"},
   });
   const nlohmann::json file = nlohmann::json::parse(static_cast<const char*>(embedded::kCosts));
