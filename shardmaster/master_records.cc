@@ -73,6 +73,7 @@ ShardLoad Decode(const wire::Load& in) {
 void Encode(const NodeLoad& load, wire::NodeLoad* out) {
   out->set_cpu(load.cpu);
   out->set_spare(load.spare);
+  for (const double loop : load.loops) out->add_loops(static_cast<float>(loop));
   if (load.strain == NodeLoad::Strain::kFull) out->set_strain(wire::NodeLoad::FULL);
   if (load.strain == NodeLoad::Strain::kBusy) out->set_strain(wire::NodeLoad::BUSY);
   for (const NodeLoad::Use& use : load.uses) {
@@ -93,6 +94,7 @@ void Encode(const NodeLoad& load, wire::NodeLoad* out) {
 NodeLoad Decode(const wire::NodeLoad& in) {
   using storage::GroupId;
   NodeLoad load{.cpu = in.cpu(), .spare = in.spare(), .counted = true};
+  load.loops.assign(in.loops().begin(), in.loops().end());
   if (in.strain() == wire::NodeLoad::FULL) load.strain = NodeLoad::Strain::kFull;
   if (in.strain() == wire::NodeLoad::BUSY) load.strain = NodeLoad::Strain::kBusy;
   for (const wire::NodeLoad::Use& use : in.uses()) {

@@ -28,12 +28,14 @@ void EndTick(NodeMeter* meter, const ProcessorTime& before, const ProcessorTime&
     return std::clamp(std::chrono::duration<double>(time) / passed / cores, 0.0, 1.0);
   };
   double cpu = share(after.used - before.used, after.cores);
-  for (size_t i = 0; i < std::min(before.loops.size(), after.loops.size()); ++i) {
-    cpu = std::max(cpu, share(after.loops[i] - before.loops[i], 1));
+  std::vector<double> loops(std::min(before.loops.size(), after.loops.size()));
+  for (size_t i = 0; i < loops.size(); ++i) {
+    loops[i] = share(after.loops[i] - before.loops[i], 1);
+    cpu = std::max(cpu, loops[i]);
   }
   const double idle =
       before.idle && after.idle ? share(*after.idle - *before.idle, after.cores) : 1;
-  meter->EndTick(cpu, std::min(1 - cpu, idle), passed - NodeMeter::kTick);
+  meter->EndTick(cpu, std::min(1 - cpu, idle), passed - NodeMeter::kTick, loops);
 }
 
 }  // namespace

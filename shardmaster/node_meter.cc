@@ -32,11 +32,14 @@ void NodeMeter::Add(const txn::ShardUses& uses) {
   }
 }
 
-void NodeMeter::EndTick(double cpu, double spare, runtime::Duration waited) {
+void NodeMeter::EndTick(double cpu, double spare, runtime::Duration waited,
+                        const std::vector<double>& loops) {
   ++ticks_;
   AgeUses();
   cpu_ += kCpuWeight * (cpu - cpu_);
   spare_ += kCpuWeight * (spare - spare_);
+  loops_.resize(loops.size());
+  for (size_t i = 0; i < loops.size(); ++i) loops_[i] += kCpuWeight * (loops[i] - loops_[i]);
   waiting_ += kWaitingWeight * ((waited >= kLongWait ? 1 : 0) - waiting_);
   JudgeStrain();
 }
@@ -79,7 +82,7 @@ void NodeMeter::JudgeStrain() {
 }
 
 NodeLoad NodeMeter::Load() const {
-  NodeLoad load{.cpu = cpu_, .spare = spare_, .strain = strain_, .counted = true};
+  NodeLoad load{.cpu = cpu_, .spare = spare_, .strain = strain_, .counted = true, .loops = loops_};
   for (const auto& [group, shard] : shards_) {
     load.uses.push_back({.group = group,
                          .recent = std::accumulate(shard.recent.begin(), shard.recent.end(), 0.0),

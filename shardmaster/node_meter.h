@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "runtime/base/time.h"
 #include "shardmaster/kernel/node_load.h"
@@ -27,9 +28,10 @@ class NodeMeter {
 
   // Adds one gateway's counts to the current tick.
   void Add(const txn::ShardUses& uses);
-  // Ends the tick. `cpu` and `spare` are the shares of NodeLoad during it. `waited` is how long a
-  // task that was due at its end had to wait for the node's loops.
-  void EndTick(double cpu, double spare, runtime::Duration waited = {});
+  // Ends the tick. `cpu`, `spare` and `loops` are the shares of NodeLoad during it. `waited` is how
+  // long a task that was due at its end had to wait for the node's loops.
+  void EndTick(double cpu, double spare, runtime::Duration waited = {},
+               const std::vector<double>& loops = {});
 
   NodeLoad Load() const;
   // Whether the use of some shard is well above its average of the last minute.
@@ -58,6 +60,7 @@ class NodeMeter {
 
   double cpu_ = 0;
   double spare_ = 0;
+  std::vector<double> loops_;
   double waiting_ = 0;  // The share of the recent ticks that had a long wait.
   NodeLoad::Strain strain_ = NodeLoad::Strain::kRoom;
   // For how many ticks in a row the node has had too much load, or been below kCpuRelieved.

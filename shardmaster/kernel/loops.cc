@@ -18,10 +18,12 @@ constexpr double kFullShardsPerWeight = 2;
 constexpr double kFollowerShare = 0.5;
 // A lighter shard is not worth a move.
 constexpr double kMovedWeightMin = 0.02;
-// A lighter loop gives no shard away.
+// A lighter loop gives no shard away, unless it is busy.
 constexpr double kLoopWeightMin = 0.25;
 // With the shard, the new loop must weigh less than this share of what the old one did.
 constexpr double kLighterShare = 0.8;
+// A shard is the cause of a busy loop from this share of its weight.
+constexpr double kHotShare = 0.5;
 
 class LoopScales {
  public:
@@ -37,16 +39,24 @@ class LoopScales {
   double WeightAt(size_t shard, size_t node) const;
   // The weight of a loop on the shard's nodes. Each node counts by the shard's weight there.
   double WeightOfLoop(size_t shard, int loop) const;
+  // The share of one core that the loop uses at the shard's leader.
+  double CpuOfLoop(size_t shard, int loop) const;
+  bool IsCrowded(size_t shard, int loop) const { return CpuOfLoop(shard, loop) >= kCpuCrowded; }
 
   Ledger& ledger_;
   std::vector<std::vector<double>> weights_;  // By node and event loop.
+  std::vector<const NodeLoad*> loads_;        // By node. Null if the picture lacks it.
   std::vector<bool> occupied_;
 };
 
 LoopScales::LoopScales(Ledger* ledger)
-    : ledger_(*ledger), weights_(ledger->nodes(), {0.0}), occupied_(ledger->nodes()) {
+    : ledger_(*ledger),
+      weights_(ledger->nodes(), {0.0}),
+      loads_(ledger->nodes()),
+      occupied_(ledger->nodes()) {
   for (const Picture::Node& node : ledger->picture().nodes) {
     weights_[ledger->IndexOf(node.node)].resize(node.loops);
+    loads_[ledger->IndexOf(node.node)] = &node.load;
   }
   for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
     for (const Ledger::Seat& seat : ledger->seats(shard)) {
@@ -91,6 +101,11 @@ double LoopScales::WeightOfLoop(size_t shard, int loop) const {
   return sum > 0 ? products / sum : 0;
 }
 
+double LoopScales::CpuOfLoop(size_t shard, int loop) const {
+  const NodeLoad* const load = loads_[ledger_.leader(shard)];
+  return load == nullptr || load->loops.empty() ? 0 : load->loops[loop % load->loops.size()];
+}
+
 bool LoopScales::MustWait(size_t shard) const {
   // The group needs its other members while one of them restarts.
   return ledger_.busy(shard) || !ledger_.shard(shard).absent.empty() ||
@@ -107,10 +122,12 @@ void LoopScales::Occupy(size_t shard) {
 std::optional<Order> LoopScales::Relieve(size_t shard) const {
   const Picture::Shard& it = ledger_.shard(shard);
   const double here = WeightOfLoop(shard, it.loop);
-  if (here < kLoopWeightMin) return std::nullopt;
+  const bool has_room = ledger_.node(ledger_.leader(shard)).has_room();
+  const bool is_busy = !has_room && IsCrowded(shard, it.loop);
+  if (here < kLoopWeightMin && !is_busy) return std::nullopt;
   std::pair<double, int> lightest(here, it.loop);
   for (int loop = 0; loop < std::ssize(weights_[ledger_.leader(shard)]); ++loop) {
-    lightest = std::min(lightest, {WeightOfLoop(shard, loop), loop});
+    if (!IsCrowded(shard, loop)) lightest = std::min(lightest, {WeightOfLoop(shard, loop), loop});
   }
   const auto [there, loop] = lightest;
   Order order{.kind = Order::Kind::kChangeLoop, .group = it.group, .loop = loop};
@@ -118,22 +135,23 @@ std::optional<Order> LoopScales::Relieve(size_t shard) const {
                               " weighs ", FormatWeight(there));
   // The shard master looks for shard 1 on loop 0.
   const bool may_move = it.group != storage::GroupId(1);
-  const bool has_room = ledger_.node(ledger_.leader(shard)).has_room();
   if (may_move && there + WeightOf(shard) < kLighterShare * here) {
     if (!ledger_.IsLarge(shard)) return order;
     // SH-JOIN: the parts would be joined again.
     if (has_room && ledger_.demand().InUse(shard)) return std::nullopt;
     return PartBeforeMove(ledger_, shard, order.reason);
   }
-  const bool hot = it.load.requests > ledger_.picture().requests_max && !has_room;
-  if (!hot) return std::nullopt;
+  // If the sessions keep the node busy, more loops would only add syncs.
+  if (!is_busy || WeightOf(shard) < kHotShare * here) return std::nullopt;
   Homes homes;
   for (int other = 0; other < std::ssize(weights_[ledger_.leader(shard)]); ++other) {
-    if (WeightOfLoop(shard, other) <= kLoopWeightMin * here)
+    if (WeightOfLoop(shard, other) <= kLoopWeightMin * here && !IsCrowded(shard, other))
       homes.others.push_back({it.leader, other});
   }
   homes.spare = static_cast<double>(homes.others.size());
-  return SplitForLoad(ledger_, shard, std::move(homes), order.reason);
+  return SplitForLoad(ledger_, shard, std::move(homes),
+                      absl::StrCat("loop ", it.loop, " of node ", it.leader.value(), " uses ",
+                                   std::lround(100 * CpuOfLoop(shard, it.loop)), " % of a core"));
 }
 
 }  // namespace

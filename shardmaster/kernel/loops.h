@@ -3,7 +3,8 @@
 //
 // A shard weighs by its requests and its bytes. It changes its loop only if that clearly lowers the
 // sum of the squares of the loops' weights, so a steady load comes to rest. Small and quiet shards
-// stay together, because they then share their syncs.
+// stay together, because they then share their syncs. A shard that keeps its loop busy is split
+// over the idle ones.
 #ifndef SHARDMASTER_KERNEL_LOOPS_H_
 #define SHARDMASTER_KERNEL_LOOPS_H_
 

@@ -49,6 +49,8 @@ struct NodeLoad {
   bool counted = false;
   std::vector<Use> uses = {};
   std::vector<Pair> pairs = {};
+  // The share of one core that each shard loop uses. Nodes up to release 0.3.0 report none.
+  std::vector<double> loops = {};
 };
 
 }  // namespace shardmaster

@@ -52,13 +52,32 @@ TEST(LoopsTest, NothingMovesWhileAMemberIsSilent) {
   EXPECT_THAT(ShardsByLoop(picture), testing::ElementsAre(4, 0));
 }
 
-TEST(LoopsTest, AHotShardOnABusyNodeIsSplit) {
-  Picture picture = WithLoops({2}, 2, {});
-  picture.shards[1].load = {.requests = 9000, .samples = SamplesOf({"4", "5"})};
+auto IsOneOrder(Order::Kind kind) {
+  return testing::ElementsAre(testing::Field(&Order::kind, kind));
+}
+
+TEST(LoopsTest, AShardIsSplitIfItsLoopIsBusyHoweverFewItsRequests) {
+  for (const double requests : {600, 90'000}) {
+    Picture picture = WithLoops({2}, 2, {});
+    picture.shards[1].load = {.requests = requests, .samples = SamplesOf({"4", "5"})};
+    picture.shards[1].loop = 1;
+    NodeLoad& load = picture.nodes[0].load;
+    load.loops = {0, 0.95};
+    EXPECT_THAT(Decide(picture), testing::IsEmpty()) << "it has not been busy for long";
+    load.strain = NodeLoad::Strain::kBusy;
+    EXPECT_THAT(Decide(picture), IsOneOrder(Order::Kind::kSplit));
+    load.loops = {0, 0.3};
+    EXPECT_THAT(Decide(picture), testing::IsEmpty()) << "the sessions keep the node busy";
+    load.loops = {0.95, 0.95};
+    EXPECT_THAT(Decide(picture), testing::IsEmpty()) << "no loop has room";
+  }
+}
+
+TEST(LoopsTest, ABusyLoopGivesLightShardsAway) {
+  Picture picture = WithLoops({2}, 3, {.requests = 200});
   EXPECT_THAT(Decide(picture), testing::IsEmpty());
-  picture.nodes[0].load.strain = NodeLoad::Strain::kBusy;
-  EXPECT_THAT(Decide(picture),
-              testing::ElementsAre(testing::Field(&Order::kind, Order::Kind::kSplit)));
+  picture.nodes[0].load = {.strain = NodeLoad::Strain::kBusy, .loops = {0.95, 0}};
+  EXPECT_THAT(Decide(picture), IsOneOrder(Order::Kind::kChangeLoop));
 }
 
 TEST(LoopsTest, AnyLoadComesToRest) {

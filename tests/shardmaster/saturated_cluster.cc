@@ -66,9 +66,12 @@ void SaturatedCluster::Measure() {
     for (auto& [pair, count] : uses.together) scale(count);
   }
   for (size_t i = 0; i < meters_.size(); ++i) {
+    std::vector<double> loops(picture.nodes[i].loops);
+    for (int loop = 0; loop < std::ssize(loops); ++loop)
+      loops[loop] = tally.work[{picture.nodes[i].node, loop}] / most;
     for (int tick = 0; tick < kRoundSeconds * NodeMeter::kTicksPerSecond; ++tick) {
       meters_[i].Add(tally.uses[picture.nodes[i].node]);
-      meters_[i].EndTick(busiest[i] / most, 1 - busiest[i] / most);
+      meters_[i].EndTick(busiest[i] / most, 1 - busiest[i] / most, {}, loops);
     }
     picture.nodes[i].load = meters_[i].Load();
   }
