@@ -52,6 +52,8 @@ struct NodeLoad {
   std::vector<Pair> pairs = {};
   // The reads a second of its clients in the shards with local reads. `uses` does not count them.
   std::map<storage::GroupId, double> local_reads = {};
+  // The share of one core that each shard loop uses. Nodes up to release 0.3.0 report none.
+  std::vector<double> loops = {};
 };
 
 }  // namespace shardmaster

@@ -3,11 +3,13 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
+#include "simulation/nodes/application/user_session.h"
 #include "workload/sql/tpcc/conditions.h"
 #include "workload/sql/tpcc/population.h"
 
@@ -18,6 +20,34 @@ namespace tpcc = workload::tpcc;
 
 // Only a cluster that hangs takes this long for a load or a check.
 constexpr runtime::Duration kOrderEntryPatience = std::chrono::minutes(30);
+
+// A client beside its node. Those of a SessionConnector take their time, to meet more faults.
+class NearConnection final : public workload::SqlConnection {
+ public:
+  NearConnection(simulated::Universe* universe, runtime::NodeId node)
+      : session_(universe, node.value() - 1, kOrderEntryPatience) {}
+
+  runtime::Task<SessionLine::Answer> Run(std::string text) override {
+    return session_.Run(std::move(text));
+  }
+
+ private:
+  UserSession session_;
+};
+
+class NearConnector final : public workload::SqlConnector {
+ public:
+  NearConnector(simulated::Universe* universe, runtime::NodeId node)
+      : universe_(universe), node_(node) {}
+
+  runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override {
+    co_return std::make_unique<NearConnection>(universe_, node_);
+  }
+
+ private:
+  simulated::Universe* const universe_;
+  const runtime::NodeId node_;
+};
 
 runtime::Task<void> StoreStatus(runtime::Task<absl::Status> task,
                                 std::shared_ptr<std::optional<absl::Status>> status) {
@@ -32,12 +62,8 @@ runtime::Task<absl::Status> CheckWarehouses(workload::SqlConnector* connector, t
 
 }  // namespace
 
-SessionConnector* OrderEntry::ConnectorTo(runtime::NodeId node) {
-  SessionConnector& connector = connectors_.emplace_back(universe_);
-  connector.BeSteady();
-  connector.UseNodes(node.value() - 1, 1);
-  connector.WaitLonger(kOrderEntryPatience);
-  return &connector;
+workload::SqlConnector* OrderEntry::ConnectorTo(runtime::NodeId node) {
+  return connectors_.emplace_back(std::make_unique<NearConnector>(universe_, node)).get();
 }
 
 absl::Status OrderEntry::Await(runtime::Task<absl::Status> task) {

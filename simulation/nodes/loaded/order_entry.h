@@ -6,10 +6,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "runtime/simulated/universe.h"
-#include "simulation/nodes/servers/session_connection.h"
+#include "workload/sql/sql_connection.h"
 #include "workload/sql/tpcc/mix.h"
 
 namespace simulation {
@@ -31,13 +33,13 @@ class OrderEntry {
   absl::Status Check();
 
  private:
-  SessionConnector* ConnectorTo(runtime::NodeId node);
+  workload::SqlConnector* ConnectorTo(runtime::NodeId node);
   absl::Status Await(runtime::Task<absl::Status> task);
   runtime::Task<void> Run(workload::tpcc::Mix* mix);
 
   simulated::Universe* const universe_;
   workload::tpcc::Size size_;
-  std::deque<SessionConnector> connectors_;
+  std::vector<std::unique_ptr<workload::SqlConnector>> connectors_;
   std::deque<workload::tpcc::Mix> mixes_;
   int running_ = 0;
 };

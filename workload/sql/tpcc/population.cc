@@ -81,7 +81,7 @@ constexpr OwnTable kLoadedTables[] = {
 constexpr const char* kIndexes[] = {
     "CREATE INDEX customer_by_name ON tpcc.customer (c_w_id, c_d_id, c_last, c_first)",
     "CREATE INDEX orders_by_customer ON tpcc.orders (o_w_id, o_d_id, o_c_id, o_id)"};
-constexpr char kInWarehouse[] = "interleave_in = 'tpcc.warehouse'";
+constexpr char kInWarehouse[] = "interleave_in = 'warehouse'";
 
 constexpr const char* kAfterLoad[] = {
     "ALTER TABLE tpcc.stock ADD FOREIGN KEY (s_w_id) REFERENCES tpcc.warehouse,"
