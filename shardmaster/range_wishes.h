@@ -37,6 +37,8 @@ struct RangeWishes {
   std::vector<Picture::Place> places = {};
   // Ranges that keep the default rules, but share no shard with other keys. Sorted likewise.
   std::vector<storage::KeyRange> apart = {};
+  // The ids (storage/key_space.h) whose keys the master must not give local reads, in any order.
+  std::vector<uint64_t> not_common = {};
   // Boundaries that no automatic merge removes, in any order. Shards with keys of the same id
   // (storage/key_space.h) are never joined.
   std::vector<storage::Key> cuts = {};

@@ -75,7 +75,8 @@ void AddSystemEnd(const KeysInUse& used, Picture* picture) {
 // A table that was dropped, or for which a user has wishes, is no longer a common table.
 void KeepCommonTablesApart(const KeysInUse& used, Picture* picture) {
   std::erase_if(picture->common, [&](uint64_t table) {
-    return !used.Overlaps(storage::IdRange(table)) || HasWishes(*picture, table);
+    return !used.Overlaps(storage::IdRange(table)) || HasWishes(*picture, table) ||
+           std::ranges::binary_search(picture->not_common, table);
   });
   for (const uint64_t table : picture->common) {
     const storage::KeyRange range = storage::IdRange(table);
@@ -153,6 +154,8 @@ void AddWants(const wire::ShardWishes& wishes, RangeWishes ranges, runtime::Time
   std::ranges::sort(picture->due_cuts);
   std::sort(cuts.begin(), cuts.end());
   cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
+  picture->not_common = std::move(ranges.not_common);
+  std::ranges::sort(picture->not_common);
   KeepCommonTablesApart(used, picture);
 }
 

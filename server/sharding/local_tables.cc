@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -11,7 +12,6 @@
 #include "sql/engine/catalog/layout/local_reads.h"
 #include "storage/key_space.h"
 #include "txn/gateway/gateway.h"
-#include "txn/gateway/gateway_core.h"
 
 namespace server {
 namespace {
@@ -27,7 +27,7 @@ Ranges RangesOfIds(const std::vector<uint64_t>& tables) {
 }
 
 runtime::Task<bool> TellGateway(txn::Gateway* gateway, Ranges common) {
-  const_cast<txn::GatewayCore&>(gateway->core()).SetCommonKeys(std::move(common));
+  gateway->SetCommonKeys(std::move(common));
   co_return true;
 }
 

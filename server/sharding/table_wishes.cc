@@ -176,6 +176,9 @@ runtime::Task<absl::StatusOr<shardmaster::RangeWishes>> ReadTableWishes(
                                   .apart = sql::RangesWithLocalReads(*catalog),
                                   .cuts = CutsOfTables(*catalog),
                                   .layout = LayoutOf(catalog)};
+  for (const sql::Table* table : catalog->tables()) {
+    if (sql::BarsLocalReads(*catalog, table->id)) wishes.not_common.push_back(table->id.value());
+  }
   const std::vector<storage::Key> buckets = CutsOfBuckets(*catalog);
   wishes.cuts.insert(wishes.cuts.end(), buckets.begin(), buckets.end());
   // A standby creates a single shard for a table with split_at, so the master must split it.

@@ -131,6 +131,7 @@ TEST(CommonTablesTest, TheTablesOnBothSidesOfItStayInOneShard) {
 TEST(CommonTablesTest, ATableThatIsDroppedOrGetsAWishIsNoLongerCommon) {
   for (const RangeWishes& wishes :
        {RangeWishes{.used = {TableKeys(0)}},
+        RangeWishes{.used = {TableKeys(kPriceTable)}, .not_common = {kPriceId}},
         RangeWishes{.used = {TableKeys(kPriceTable)}, .apart = {TableKeys(kPriceTable)}},
         RangeWishes{.used = {TableKeys(kPriceTable)}, .places = {{TableKeys(kPriceTable), {}}}}}) {
     Picture picture = WithTenantTables(6);

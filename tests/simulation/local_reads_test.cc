@@ -66,6 +66,14 @@ TEST_F(LocalReadTrips, ReadsTakeNoTrip) {
   }
 }
 
+TEST_F(LocalReadTrips, OffIsKeptUntilItIsReset) {
+  const std::string options = "SELECT reloptions FROM pg_class WHERE relname = 'prices'";
+  Trips(1, {"ALTER TABLE prices SET (local_reads = off)"});
+  EXPECT_EQ(zones_.Ask(3, options), "{local_reads=off}");
+  Trips(1, {"ALTER TABLE prices RESET (local_reads)"});
+  EXPECT_EQ(zones_.Ask(3, options), "NULL");
+}
+
 TEST_F(LocalReadTrips, TheTimelineSaysWhyACommitLocksItsReads) {
   const auto reason = [this](const std::string& write) {
     return zones_

@@ -128,6 +128,10 @@ void Gateway::SetDistant(std::set<NodeId> nodes) { core_->replicas().SetDistant(
 
 bool Gateway::IsDistant(NodeId node) const { return core_->replicas().IsDistant(node); }
 
+void Gateway::SetCommonKeys(std::vector<KeyRange> ranges) {
+  core_->SetCommonKeys(std::move(ranges));
+}
+
 void Gateway::SetLocalReads(std::function<bool(const Key&)> has_local_reads) {
   core_->SetLocalReads(std::move(has_local_reads));
 }

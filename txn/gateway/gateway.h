@@ -187,6 +187,8 @@ class Gateway {
   // Sets the test for the keys whose leaders promise safe time ahead (TX-LOCAL-READS). It may be
   // null. A wrong answer costs only time.
   void SetLocalReads(std::function<bool(const Key&)> has_local_reads);
+  // Sets further such keys, which the shard master has chosen (SH-COMMON). The ranges are sorted.
+  void SetCommonKeys(std::vector<KeyRange> ranges);
 
   const GatewayOptions& options() const;
   runtime::Experiments& experiments();

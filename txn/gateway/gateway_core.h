@@ -63,7 +63,6 @@ class GatewayCore {
   std::vector<Enclosure*>& enclosures() const { return enclosures_; }
   const GatewayOptions& options() const { return options_; }
   void SetLocalReads(std::function<bool(const Key&)> test) { has_local_reads_ = std::move(test); }
-  // Sets further keys with local reads, which the shard master has chosen. They are sorted.
   void SetCommonKeys(std::vector<KeyRange> ranges) { common_keys_ = std::move(ranges); }
   bool HasLocalReads(const Key& key) const;
   bool HasDistantLeader(storage::GroupId group) const;

@@ -177,6 +177,7 @@ std::vector<Order> CommonTables::Review(MonotonicTime now, Picture* picture) {
     if (!is_common) history.read_at = now;
     next = is_common || history.bar > Duration(0) ? std::next(next) : histories_.erase(next);
   }
+  std::ranges::sort(picture->not_common);
   return orders;
 }
 

@@ -30,7 +30,7 @@ std::optional<Order> ChooseCommonTables(const Ledger& ledger, size_t shard, cons
 // Concurrency: no synchronization.
 class CommonTables {
  public:
-  // Call it before Decide(). It sets Picture::not_common, and returns its own orders.
+  // Call it before Decide(). It adds to Picture::not_common, and returns its own orders.
   std::vector<Order> Review(runtime::MonotonicTime now, Picture* picture);
   // Returns the common tables after these orders, sorted.
   static std::vector<uint64_t> After(const Picture& picture, const std::vector<Order>& orders);

@@ -23,6 +23,7 @@ inline constexpr Feature kStandby{Level::k3, "a standby cluster"};
 inline constexpr Feature kCorrectedResults{Level::k4, "isochron.former_results = off"};
 inline constexpr Feature kTrackingPrivilege{Level::k4, "a privilege for tracking transaction ids"};
 inline constexpr Feature kMeasuredRecall{Level::k4, "the measured recall of a vector index"};
+inline constexpr Feature kBarredLocalReads{Level::k4, "a stored local_reads = off"};
 inline constexpr Feature kEntryBounds{Level::k4, "vector distances at the shards"};
 
 }  // namespace runtime::feature

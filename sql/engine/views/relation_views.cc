@@ -64,6 +64,7 @@ Datum RelationOptions(const Table& table) {
   using CheckOption = ViewDefinition::CheckOption;
   Array options = table.expiry ? ExpiryOptions(table) : Array();
   if (table.local_reads) options.elements.emplace_back(std::string("local_reads=on"));
+  if (table.bars_local_reads) options.elements.emplace_back(std::string("local_reads=off"));
   if (table.audit != Table::Audit::kNone) {
     options.elements.push_back(
         Text(table.audit == Table::Audit::kAll ? "audit=all" : "audit=writes"));

@@ -3,11 +3,24 @@
 #include "sql/engine/catalog/key_space.h"
 
 namespace sql {
+namespace {
 
-bool HasLocalReads(const Catalog& catalog, TableId id) {
+const Table* FindOutermost(const Catalog& catalog, TableId id) {
   const Table* table = catalog.FindTable(id);
   while (table != nullptr && table->interleave_in) table = catalog.FindTable(*table->interleave_in);
+  return table;
+}
+
+}  // namespace
+
+bool HasLocalReads(const Catalog& catalog, TableId id) {
+  const Table* const table = FindOutermost(catalog, id);
   return table != nullptr && table->local_reads;
+}
+
+bool BarsLocalReads(const Catalog& catalog, TableId id) {
+  const Table* const table = FindOutermost(catalog, id);
+  return table != nullptr && table->bars_local_reads;
 }
 
 std::vector<storage::KeyRange> RangesWithLocalReads(const Catalog& catalog) {

@@ -13,6 +13,8 @@ namespace sql {
 bool HasLocalReads(const Catalog& catalog, TableId id);
 // Returns the key range of each such table, sorted.
 std::vector<storage::KeyRange> RangesWithLocalReads(const Catalog& catalog);
+// Whether the user has set the parameter to off, so that the shard master must not give them.
+bool BarsLocalReads(const Catalog& catalog, TableId id);
 
 }  // namespace sql
 

@@ -312,6 +312,7 @@ struct TableStorage {
   std::optional<PartitionBound> partition = {};   // Set for a partition.
   std::optional<Expiry> expiry = {};
   bool local_reads = false;           // Read it through local_reads.h.
+  bool bars_local_reads = false;      // The parameter is off, and not just unset.
   Audit audit = Audit::kNone;         // The same in all tables of a partition tree.
   std::vector<TableId> parents = {};  // Those of INHERITS, in their order (inheritance.h).
 };

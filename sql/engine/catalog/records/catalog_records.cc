@@ -178,6 +178,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
   out->set_on_commit(static_cast<uint32_t>(table.on_commit));
   out->set_build_claim(table.build_claim);
   out->set_local_reads(table.local_reads);
+  out->set_bars_local_reads(table.bars_local_reads);
   out->set_audit(static_cast<uint32_t>(table.audit));
   if (const RowSecurity& security = table.row_security;
       security.enabled || security.forced || !security.policies.empty()) {
@@ -387,6 +388,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   table.next_column = ColumnId(in.next_column());
   if (in.has_expiry()) table.expiry = DecodeExpiry(in.expiry());
   table.local_reads = in.local_reads();
+  table.bars_local_reads = in.bars_local_reads();
   table.audit = std::min(static_cast<Table::Audit>(in.audit()), Table::Audit::kAll);
   RETURN_IF_ERROR(DecodeKind(in, &table));
   for (const proto::Column& column : in.columns()) {

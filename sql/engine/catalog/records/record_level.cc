@@ -149,6 +149,7 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 
     // Release 0.4.0.
     {Level::k4, "Index", 92, 92, runtime::feature::kMeasuredRecall.name},
+    {Level::k4, "Table", 66, 66, runtime::feature::kBarredLocalReads.name},
     {Level::k4, "Index", 93, 93, "a deferrable primary key"},
 });
 

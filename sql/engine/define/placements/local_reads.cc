@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/features.h"
 #include "sql/engine/define/errors.h"
 #include "sql/engine/define/placements/placements.h"
 #include "sql/engine/types/error.h"
@@ -28,6 +29,9 @@ absl::Status SetLocalReads(const std::vector<syntax::StorageParameter>& written,
     if (table->temporary()) return NotSupported("local_reads on a temporary table");
     if (on->boolean() != table->local_reads) RETURN_IF_ERROR(RequireRightToPlace(*editor));
     table->local_reads = on->boolean();
+    // Below that level, the shard master gives no table local reads.
+    table->bars_local_reads =
+        !on->boolean() && editor->context().Allows(runtime::feature::kBarredLocalReads);
   }
   return absl::OkStatus();
 }

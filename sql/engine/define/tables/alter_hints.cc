@@ -63,7 +63,7 @@ absl::Status ResetPlacing(const std::vector<syntax::StorageParameter>& written,
   const bool local_reads =
       std::ranges::count(written, kLocalReads, &syntax::StorageParameter::name) > 0;
   if (placement) table->placement.clear();
-  if (local_reads) table->local_reads = false;
+  if (local_reads) table->local_reads = table->bars_local_reads = false;
   return placement || local_reads ? RequireRightToPlace(editor) : absl::OkStatus();
 }
 
