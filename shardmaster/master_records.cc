@@ -33,6 +33,7 @@ wire::ChangeRequest::Kind Encode(Order::Kind kind) {
 
 void Encode(const txn::LoadSample& sample, wire::Load::Sample* out) {
   out->set_client(sample.client.value());
+  out->set_locks(sample.locks);
   for (const txn::LoadSample::Touch& touch : sample.touches) {
     wire::Load::Sample::Touch* const one = out->add_touches();
     one->set_key(touch.key);
@@ -42,7 +43,7 @@ void Encode(const txn::LoadSample& sample, wire::Load::Sample* out) {
 }
 
 txn::LoadSample Decode(const wire::Load::Sample& in) {
-  txn::LoadSample sample{.client = runtime::NodeId(in.client())};
+  txn::LoadSample sample{.client = runtime::NodeId(in.client()), .locks = in.locks()};
   for (const wire::Load::Sample::Touch& touch : in.touches())
     sample.touches.push_back({touch.key(), touch.end(), touch.writes()});
   return sample;

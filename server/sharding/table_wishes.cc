@@ -36,6 +36,10 @@ std::vector<storage::KeyRange> RangesOfIndexes(const sql::Catalog& catalog) {
     for (const sql::Index& index : table->indexes) {
       ranges.push_back(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
     }
+    if (table->indexes.empty()) continue;
+    // The marks of shared row locks sort like the rows, so a cut can give them the same boundaries.
+    ranges.push_back(
+        storage::PrefixRange(sql::SharedMarksOf(sql::IndexPrefix(table->id, table->primary().id))));
   }
   return ranges;
 }

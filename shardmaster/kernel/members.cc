@@ -170,8 +170,18 @@ Ledger::Crowd CrowdAround(const Ledger& ledger, size_t shard, const Seat& seat, 
   return seat.member->role == MemberRole::kReadOnly ? Ledger::Crowd() : ledger.CrowdAt(shard, zone);
 }
 
+// Whether the shard's load has put this member on its node. If its leader's replica were removed,
+// the next leader might be on a busy node.
+bool IsNeededThere(const Ledger& ledger, size_t shard, const Seat& seat) {
+  constexpr double kHeavyLead = 0.1;
+  const NodeId node = seat.member->node;
+  return ledger.IsHome(shard, node) || ledger.demand().IsMainClient(shard, node) ||
+         (seat.node == ledger.leader(shard) && ledger.LeadCost(shard) >= kHeavyLead &&
+          ledger.demand().InUse(shard) && ledger.wants(shard).votes > 1);
+}
+
 // Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
-// then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
+// then the most loaded that is not needed where it is. On a tie the leader stays. Witnesses
 // go before voters, so that they remain a minority. In a joint configuration it is one of the pair.
 // With `among`, the voters of that quota come first.
 const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = nullptr) {
@@ -183,7 +193,8 @@ const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = n
                       seat.gone, leaving, !seat.member->has_rows(),
                       leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
                       !ledger.IsHome(shard, node.id), !ledger.demand().IsMainClient(shard, node.id),
-                      node.replicas, node.id != ledger.shard(shard).leader, node.id);
+                      !IsNeededThere(ledger, shard, seat), node.replicas,
+                      node.id != ledger.shard(shard).leader, node.id);
   };
   const absl::Span<const Seat> seats = ledger.seats(shard);
   return *std::ranges::max_element(seats, {}, rank);
@@ -341,11 +352,6 @@ std::optional<Order> RemoveIrreplaceable(Ledger* ledger, size_t shard) {
 bool MayMoveFreely(const Ledger& ledger, size_t shard) {
   return !IsFull(ledger, shard) && std::ranges::none_of(ledger.seats(shard), &Seat::copying) &&
          (!ledger.wants(shard).rules->placement || ledger.IsSettled(shard));
-}
-
-bool IsNeededThere(const Ledger& ledger, size_t shard, const Seat& seat) {
-  const NodeId node = seat.member->node;
-  return ledger.IsHome(shard, node) || ledger.demand().IsMainClient(shard, node);
 }
 
 // Returns the best node to move a member to, if the move would spread the votes or ease its node.

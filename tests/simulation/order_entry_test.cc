@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "simulation/nodes/loaded/fitted_costs.h"
 #include "simulation/nodes/loaded/loaded_cluster.h"
 
@@ -38,6 +40,11 @@ class OrderEntryTest : public testing::Test {
     return sum;
   }
 
+  void Limit() {
+    NodeCosts costs = FittedCosts();
+    cluster_.Limit(std::move(costs.work), {.cores = 0.0625, .background = costs.background});
+  }
+
   LoadedCluster cluster_{1, {kNodes, 1, 1, 1ms, 1ms}};
 };
 
@@ -46,8 +53,7 @@ TEST_F(OrderEntryTest, EachNodeGetsItsWarehouseAndWritesOfTheItemsEndTheirLocalR
   ASSERT_EQ(cluster_.Open(), absl::OkStatus());
   ASSERT_EQ(orders.Load({.warehouses = kNodes, .items = 200, .customers = 10}, 0),
             absl::OkStatus());
-  NodeCosts costs = FittedCosts();
-  cluster_.Limit(std::move(costs.work), {.cores = 0.0625, .background = costs.background});
+  Limit();
   for (uint32_t node = 1; node <= kNodes; ++node)
     orders.AddClients(runtime::NodeId(node), 4, node, node);
 
@@ -72,6 +78,30 @@ TEST_F(OrderEntryTest, EachNodeGetsItsWarehouseAndWritesOfTheItemsEndTheirLocalR
   ASSERT_EQ(cluster_.StopClients(), absl::OkStatus());
   EXPECT_EQ(orders.Check(), absl::OkStatus());
   EXPECT_EQ(Ask("SELECT count(*) FROM isochron.check()"), "0");
+}
+
+// Each transaction leaves a mark of its shared lock, and that must lie in its tenant's shard.
+TEST_F(OrderEntryTest, ASharedLockOfTheTenantsRowTiesNoTenants) {
+  ASSERT_EQ(cluster_.Open(), absl::OkStatus());
+  ASSERT_EQ(Ask("CREATE TABLE tenant (t int PRIMARY KEY); CREATE TABLE note (t int, id uuid "
+                "DEFAULT gen_random_uuid(), PRIMARY KEY (t, id)); "
+                "INSERT INTO tenant SELECT generate_series(1, 60)"),
+            "");
+  Limit();
+  for (uint32_t node = 1; node <= kNodes; ++node) {
+    cluster_.AddClients(runtime::NodeId(node), 8, [node](runtime::Random* random) {
+      const int64_t tenant = 10 * int64_t{node} - random->Uniform(0, 9);
+      return std::vector<std::string>{
+          "BEGIN", absl::StrCat("SELECT FROM tenant WHERE t = ", tenant, " FOR SHARE"),
+          absl::StrCat("INSERT INTO note VALUES (", tenant, ")"), "COMMIT"};
+    });
+  }
+  Await("SELECT count(DISTINCT leader) > 2 FROM isochron.shards WHERE tables ~ 'note'", "t");
+  const double entries = Count("isochron_paxos_proposals_total");
+  const int64_t before = cluster_.commits();
+  ASSERT_EQ(cluster_.RunFor(5s), absl::OkStatus());
+  EXPECT_LT(Count("isochron_paxos_proposals_total") - entries,
+            1.1 * static_cast<double>(cluster_.commits() - before));
 }
 
 }  // namespace

@@ -43,10 +43,11 @@ void LoadMeter::Sample(const TransactionId& id, absl::Span<const Lock> locks) {
   for (const Lock& lock : locks) AddTouch(lock.range, lock.mode > LockMode::kShared, sample);
 }
 
-void LoadMeter::Sample(absl::Span<const KeyRange> ranges) {
+void LoadMeter::Sample(absl::Span<const KeyRange> ranges, runtime::NodeId client) {
   // Requests may follow a periodic pattern, which a sample must not.
   if (ranges.empty() || runtime::MixBits(requests_) % stride_ != 0) return;
   LoadSample* const sample = BeginSample({});
+  *sample = {.client = client, .locks = false};
   for (const KeyRange& range : ranges) AddTouch(range, /*writes=*/false, sample);
 }
 

@@ -35,9 +35,9 @@ class LoadMeter {
     if (stride_ != 0) Sample(id, locks);
   }
   // Counts a request for each range of a read without locks.
-  void Count(absl::Span<const KeyRange> ranges) {
+  void Count(absl::Span<const KeyRange> ranges, runtime::NodeId client = {}) {
     CountRequests(ranges.size());
-    if (stride_ != 0) Sample(ranges);
+    if (stride_ != 0) Sample(ranges, client);
   }
   // Counts an applied command.
   void CountWrite(size_t bytes) {
@@ -85,7 +85,7 @@ class LoadMeter {
     if (total_ != nullptr) total_->Add(static_cast<double>(count));
   }
   void Sample(const TransactionId& id, absl::Span<const Lock> locks);
-  void Sample(absl::Span<const KeyRange> ranges);
+  void Sample(absl::Span<const KeyRange> ranges, runtime::NodeId client);
   LoadSample* BeginSample(const TransactionId& id);
   void AddTouch(const KeyRange& range, bool writes, LoadSample* sample);
   void StopSampling();

@@ -18,8 +18,9 @@ struct LoadSample {
     friend bool operator==(const Touch&, const Touch&) = default;
   };
 
-  runtime::NodeId client = {};  // The node at which the transaction began. A read has none.
+  runtime::NodeId client = {};  // The node at which the transaction began.
   std::vector<Touch> touches = {};
+  bool locks = true;  // False for a read without locks.
 
   friend bool operator==(const LoadSample&, const LoadSample&) = default;
 };

@@ -38,6 +38,7 @@ absl::StatusOr<ReplicaRead> DecodeRead(const RowProgramReader& programs,
   ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(programs, request.program()));
   read.wanted.skips_cache = request.skips_cache();
   read.tells_followers = request.tells_followers();
+  read.client = runtime::NodeId(request.client());
   if (request.has_versions()) {
     ASSIGN_OR_RETURN(read.wanted.versions, wire::Decode(request.versions()));
   }

@@ -225,7 +225,7 @@ std::optional<ReplicaRows> ReplicaReads::TryRead(const ReplicaRead& read) {
   if (rows.safe_time < at || !ReadFromCache(group, read.wanted, rows.timestamp, &rows.found)) {
     return std::nullopt;
   }
-  MachineOf(group).load().Count(ranges);
+  MachineOf(group).load().Count(ranges, read.client);
   rows.leader = group->leader_node().value_or(runtime::NodeId());
   world_.experiments().Probe("txn.at_once");
   return rows;
@@ -235,7 +235,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
   CO_RETURN_IF_ERROR(group->CheckOnlyCopy());
   const std::vector<KeyRange> ranges = read.wanted.ranges();
   // A split would not relieve a shard of the polls of a change stream.
-  if (!read.wanted.versions) MachineOf(group).load().Count(ranges);
+  if (!read.wanted.versions) MachineOf(group).load().Count(ranges, read.client);
   Timestamp at = read.timestamp;
   std::optional<paxos::Ballot> ballot;
   if (read.at == ReplicaRead::At::kNewest) {

@@ -55,6 +55,7 @@ struct ReplicaRead {
   bool local_reads = false;
   // More reads at this timestamp follow, so a leader tells its followers at once that it is safe.
   bool tells_followers = false;
+  runtime::NodeId client = {};  // The node that asks, for the samples of the load. It may be unset.
 };
 
 struct ReplicaRows {

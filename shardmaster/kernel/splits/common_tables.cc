@@ -52,7 +52,7 @@ Tables FindOnlyRead(const Picture& picture, const Picture::Shard& shard) {
     for (const LoadSample::Touch& touch : sample.touches) {
       if (touch.writes) written.insert(IdOfKey(touch.key));
     }
-    if (sample.client == runtime::NodeId()) continue;  // It takes no locks anyway.
+    if (!sample.locks) continue;
     for (const uint64_t table : TablesOf(sample)) ++readers[table];
   }
   Tables tables;
@@ -90,7 +90,7 @@ Tables FindVisited(const Ledger& ledger, size_t shard, Tables tables) {
   std::map<uint64_t, double> visits;
   for (const LoadSample& sample : samples) {
     const std::set<uint64_t> used = TablesOf(sample);
-    if (sample.client == runtime::NodeId() || !std::ranges::all_of(used, is_only_read)) continue;
+    if (!sample.locks || !std::ranges::all_of(used, is_only_read)) continue;
     for (const uint64_t table : used) ++visits[table];
   }
   const double shared =

@@ -238,14 +238,17 @@ class Forecast {
   void AddTo(Cut* cut) const;
 
  private:
-  struct Tie {
+  // The weights of the transactions that use a table or index, that write it, and that it ties.
+  struct Use {
+    KeyRange keys;
     double weight = 0;
     double written = 0;
+    double tied = 0;
   };
 
   std::set<size_t> PartsOf(const LoadSample::Touch& touch) const;
   void Add(const LoadSample& sample);
-  void AddTies(const LoadSample& sample);
+  void AddUses(const LoadSample& sample);
 
   const Picture& picture_;
   std::map<Key, size_t> starts_;  // The part of each range.
@@ -253,7 +256,7 @@ class Forecast {
   double whole_ = 0;
   double cut_ = 0;
   double parts_used_ = 0;
-  std::map<size_t, Tie> ties_;  // By the place in Picture::used.
+  std::map<Key, Use> uses_;  // By the first key.
 };
 
 Forecast::Forecast(const Picture* picture, const std::vector<KeySet>& parts, Samples samples)
@@ -289,20 +292,22 @@ void Forecast::Add(const LoadSample& sample) {
   const size_t far = used.size() - std::min(used.size(), std::max<size_t>(written.size(), 1));
   share(used, weight * kFarReadWork * static_cast<double>(far));
   parts_used_ += static_cast<double>(used.size());
-  if (used.size() < 2) return;
-  cut_ += weight;
-  AddTies(sample);
+  if (used.size() > 1) cut_ += weight;
+  AddUses(sample);
 }
 
 // A transaction belongs to the part that has most of its tables and indexes. The others tie it.
-void Forecast::AddTies(const LoadSample& sample) {
-  std::map<size_t, std::set<size_t>> parts;
-  std::set<size_t> written;
+void Forecast::AddUses(const LoadSample& sample) {
+  std::map<Key, std::set<size_t>> parts;
+  std::set<Key> written;
   for (const LoadSample::Touch& touch : sample.touches) {
+    // A key in no index, such as a sequence's counter, counts for its whole id.
     const std::optional<size_t> span = SpanOf(picture_, touch.key);
-    if (!span) continue;
-    parts[*span].merge(PartsOf(touch));
-    if (touch.writes) written.insert(*span);
+    const KeyRange keys =
+        span ? picture_.used[*span] : storage::IdRange(storage::IdOfKey(touch.key));
+    uses_.try_emplace(keys.start, Use{keys});
+    parts[keys.start].merge(PartsOf(touch));
+    if (touch.writes) written.insert(keys.start);
   }
   std::vector<double> votes(work_.size());
   for (const auto& [span, used] : parts) {
@@ -310,9 +315,10 @@ void Forecast::AddTies(const LoadSample& sample) {
   }
   const auto own = static_cast<size_t>(std::ranges::max_element(votes) - votes.begin());
   for (const auto& [span, used] : parts) {
-    if (used == std::set{own}) continue;
-    ties_[span].weight += WeightOf(sample);
-    ties_[span].written += written.contains(span) ? WeightOf(sample) : 0;
+    Use& use = uses_.at(span);
+    use.weight += WeightOf(sample);
+    use.written += written.contains(span) ? WeightOf(sample) : 0;
+    use.tied += used != std::set{own} ? WeightOf(sample) : 0;
   }
 }
 
@@ -321,10 +327,10 @@ void Forecast::AddTo(Cut* cut) const {
   cut->busiest = busiest();
   cut->share_cut = cut_ / whole_;
   cut->parts_used = parts_used_;
-  if (ties_.empty()) return;
+  if (cut_ == 0) return;
   const auto& [span, tie] =
-      *std::ranges::max_element(ties_, {}, [](const auto& one) { return one.second.weight; });
-  cut->tie = picture_.used[span];
+      *std::ranges::max_element(uses_, {}, [](const auto& one) { return one.second.tied; });
+  cut->tie = tie.keys;
   cut->reads_tie = 20 * tie.written < tie.weight;
 }
 

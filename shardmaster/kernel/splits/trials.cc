@@ -90,9 +90,9 @@ bool SplitTrials::HasFailed(const Picture& picture, const Shards& shards, Trial*
   }
   if (!demand.complete() || trial->transactions < kEvidenceMin) return false;
   const double gain = transactions / trial->transactions - 1;
-  trial->verdict =
-      absl::StrCat("the split did not pay: its parts serve ", std::lround(100 * (1 + gain)),
-                   " % of the transactions that the whole shard served");
+  trial->verdict = absl::StrCat("the split did not pay: the rate has ",
+                                gain < 0 ? "fallen by " : "risen by only ",
+                                std::lround(100 * std::abs(gain)), " %");
   return (gain < kRateMargin && cpu >= trial->cpu - kCpuMargin) ||
          (gain < -kRateMargin && together);
 }

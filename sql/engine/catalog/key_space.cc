@@ -23,6 +23,10 @@ storage::KeyRange TableRange(TableId table) { return storage::IdRange(table.valu
 
 TableId TableOfKey(absl::string_view key) { return TableId(storage::IdOfKey(key)); }
 
+storage::Key SharedMarksOf(absl::string_view key) {
+  return IndexPrefix(TableOfKey(key), IndexId(0)).append("r").append(key);
+}
+
 storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home) {
   const storage::Key own = TableRange(sequence).start;
   // The mark sorts before the table's other keys, so that no range between two of them covers it.

@@ -46,6 +46,9 @@ storage::Key IndexPrefix(TableId table, IndexId index);
 storage::KeyRange TableRange(TableId table);
 // Returns the id with which a key starts: 0 for a system row, and the root for an interleaved row.
 TableId TableOfKey(absl::string_view key);
+// Returns the prefix of the marks for shared locks on a row, which sort like the rows
+// (sql/engine/frame/transaction/lock_marks.h). `key` may also be a prefix of rows.
+storage::Key SharedMarksOf(absl::string_view key);
 // Returns the key prefix of a sequence's counters. `home` is SequenceDefinition::home.
 storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home);
 

@@ -20,6 +20,9 @@ inline constexpr Feature kRowMarks{Level::k3, "the mark of a moved or locked row
 inline constexpr Feature kSharedLearnedLocks{Level::k3, "a stored list of learned locks"};
 inline constexpr Feature kStreamEvents{Level::k3, "a message or a passing row in the stream"};
 
+// Release 0.4.0.
+inline constexpr Feature kSharedRowMarks{Level::k4, "the mark of a row with a shared lock"};
+
 }  // namespace runtime::feature
 
 #endif  // SQL_ENGINE_FRAME_FEATURES_H_

@@ -125,6 +125,7 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
   if (read.wanted.versions) wire::Encode(*read.wanted.versions, request.mutable_versions());
   request.set_skips_cache(read.wanted.skips_cache);
   request.set_tells_followers(read.tells_followers);
+  request.set_client(read.client.value());
   request.set_wait_max(read.wait_max.count());
   request.set_priority(wire::EncodePriority(AccountFor(read.wanted)));
   return request;

@@ -64,7 +64,8 @@ Task<absl::Status> ScanOpenQueries(ReadOnly* reads, VersionScans* scans) {
 }  // namespace
 
 absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, const Key& key, bool alone) {
-  ReplicaRead read{.group = group, .local_reads = core_.HasLocalReads(key)};
+  ReplicaRead read{
+      .group = group, .local_reads = core_.HasLocalReads(key), .client = core_.world().node()};
   if (!timestamp_ && bound_.kind == ReadBound::Kind::kAt) timestamp_ = bound_.timestamp;
   if (!timestamp_ && bound_.kind == ReadBound::Kind::kStrong && bound_.single && alone &&
       !read.local_reads) {

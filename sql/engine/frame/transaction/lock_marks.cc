@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/levels/cluster_level.h"
 #include "sql/engine/catalog/catalog.h"
@@ -69,22 +70,74 @@ txn::Key TableMark(const txn::Lock& lock, bool drew, Timestamp time, const txn::
   return mark;
 }
 
+// --- Marks of shared locks on single rows ---
+
+// The zeros put a row's marks before those of the rows that are interleaved in it.
+constexpr size_t kZerosBehindRow = 7;
+
+txn::Key SharedMarksAt(const txn::Key& row, Timestamp time) {
+  return storage::KeyBuilder(SharedMarksOf(row).append(kZerosBehindRow, '\0'))
+      .AppendInt64(time.nanoseconds(), {})
+      .Take();
+}
+
+// The last byte has the length of all that follows the row's key.
+txn::Key SharedMark(const txn::Lock& lock, bool drew, Timestamp time,
+                    const txn::TransactionId& id) {
+  txn::Key mark = storage::KeyBuilder(SharedMarksAt(lock.range.start, time))
+                      .AppendBool(drew, {})
+                      .AppendInt64(static_cast<int64_t>(lock.mode), {})
+                      .Take();
+  txn::AppendTransactionId(id, &mark);
+  mark.push_back(static_cast<char>(mark.size() + 1 - SharedMarksOf(lock.range.start).size()));
+  return mark;
+}
+
+// Returns keys that include the marks since that time of all rows in `rows`.
+txn::KeyRange SharedMarksWithin(const txn::KeyRange& rows, Timestamp since) {
+  if (txn::IsPoint(rows))
+    return {SharedMarksAt(rows.start, since), SharedMarksAt(rows.start, Timestamp::Max())};
+  txn::KeyRange marks{SharedMarksOf(rows.start), SharedMarksOf(rows.start)};
+  marks.end.replace(marks.end.size() - rows.start.size(), rows.start.size(), rows.end);
+  // The end may be the last row's key and some zeros.
+  if (marks.end.ends_with('\0')) marks.end.erase(marks.end.find_last_not_of('\0') + 1).push_back(1);
+  return marks;
+}
+
+// --- Searches ---
+
+// Returns a mark's columns, and the keys of its lock unless the columns have them.
+std::optional<std::pair<absl::string_view, std::optional<txn::KeyRange>>> OpenMark(
+    absl::string_view key) {
+  const txn::Key id = TableRange(TableOfKey(key)).start;
+  const txn::Key shared = SharedMarksOf(id);
+  if (absl::ConsumePrefix(&key, LockMarksOf(TableOfKey(key)))) return {{key, std::nullopt}};
+  if (!key.starts_with(shared)) return std::nullopt;
+  key.remove_prefix(shared.size() - id.size());
+  const size_t row = key.size() - std::min<size_t>(static_cast<uint8_t>(key.back()), key.size());
+  return {{absl::ClippedSubstr(key, row + kZerosBehindRow),
+           txn::PointRange(txn::Key(key.substr(0, row)))}};
+}
+
 // Whether a version that a search has found stems from one of the wanted holders. A mark that
 // stands for the rows of a whole table says nothing about its markers.
 absl::StatusOr<bool> ShowsHolder(const storage::KeyVersion& version,
                                  const std::vector<txn::Lock>& locks, Holders holders) {
-  const txn::Key& key = version.key;
-  const txn::Key prefix = LockMarksOf(TableOfKey(key));
-  if (!key.starts_with(prefix)) return holders != Holders::kDeleting || !version.value.has_value();
-  storage::KeyReader mark(absl::ClippedSubstr(key, prefix.size()));
+  auto opened = OpenMark(version.key);
+  if (!opened) return holders != Holders::kDeleting || !version.value.has_value();
+  auto& [columns, keys] = *opened;
+  storage::KeyReader mark(columns);
   RETURN_IF_ERROR(mark.ReadInt64({}).status());
   ASSIGN_OR_RETURN(const std::optional<bool> drew, mark.ReadBool({}));
   ASSIGN_OR_RETURN(const std::optional<int64_t> mode, mark.ReadInt64({}));
-  ASSIGN_OR_RETURN(const std::optional<std::string> start, mark.ReadText({}));
-  ASSIGN_OR_RETURN(const std::optional<std::string> end, mark.ReadText({}));
-  if (!drew || !mode || !start || !end) return absl::DataLossError("a lock's mark is incomplete");
+  if (!keys) {
+    ASSIGN_OR_RETURN(const std::optional<std::string> start, mark.ReadText({}));
+    ASSIGN_OR_RETURN(const std::optional<std::string> end, mark.ReadText({}));
+    if (start && end) keys = {*start, *end};
+  }
+  if (!drew || !mode || !keys) return absl::DataLossError("a lock's mark is incomplete");
   if (holders == Holders::kDrawing && !*drew) return false;
-  const txn::Lock held{{*start, *end}, static_cast<txn::LockMode>(*mode)};
+  const txn::Lock held{*keys, static_cast<txn::LockMode>(*mode)};
   return std::ranges::any_of(locks, [&held](const txn::Lock& lock) {
     return txn::Conflicts(lock.mode, held.mode) && txn::Overlap(lock.range, held.range) &&
            IsMarker(lock.range.start) == IsMarker(held.range.start);
@@ -108,8 +161,8 @@ Task<absl::StatusOr<bool>> FindHolder(txn::ReadOnly* present, txn::RangeSet trac
   co_return false;
 }
 
-// `locks` are those of one table.
-absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
+// `locks` are those of one table. `by_row` says whether the cluster's level allows SharedMark().
+absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time, bool by_row,
                         txn::Transaction* transaction) {
   const auto is_marker = [](const txn::Lock& lock) { return IsMarker(lock.range.start); };
   const auto of_rows = std::ranges::partition(locks, is_marker);
@@ -123,8 +176,10 @@ absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
   }
   for (const txn::Lock& lock : locks) {
     const bool has_row = txn::IsPoint(lock.range) && lock.mode >= txn::LockMode::kExclusive;
-    RETURN_IF_ERROR(transaction->Delete(has_row ? RowMark(lock.range.start, drew)
-                                                : TableMark(lock, drew, time, transaction->id())));
+    const bool is_by_row = by_row && txn::IsPoint(lock.range) && !is_marker(lock);
+    RETURN_IF_ERROR(transaction->Delete(
+        has_row ? RowMark(lock.range.start, drew)
+                : (is_by_row ? SharedMark : TableMark)(lock, drew, time, transaction->id())));
   }
   return absl::OkStatus();
 }
@@ -269,8 +324,9 @@ Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
     CO_RETURN_IF_ERROR(
         co_await MarkShards(std::move(rows), &core_.schema.gateway().map(), &transaction));
   }
+  const bool by_row = level.Allows(runtime::feature::kSharedRowMarks);
   for (auto& [table, locks] : unwritten)
-    CO_RETURN_IF_ERROR(WriteMarks(std::move(locks), HasDrawn(), now, &transaction));
+    CO_RETURN_IF_ERROR(WriteMarks(std::move(locks), HasDrawn(), now, by_row, &transaction));
   co_return absl::OkStatus();
 }
 
@@ -281,6 +337,8 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
     const txn::Key& start = lock.range.start;
     const TableId table = TableOfKey(start);
     traces.Add({LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
+    if (txn::Conflicts(lock.mode, txn::LockMode::kShared) && !IsMarker(start))
+      traces.Add(SharedMarksWithin(lock.range, since));
     if (holders == Holders::kAll) {
       traces.Add(WithRowMarks(lock.range));
     } else if (holders == Holders::kDeleting) {

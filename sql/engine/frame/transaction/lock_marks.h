@@ -8,6 +8,7 @@
 // Place:       right behind a row that was locked exclusively, so that the commit needs no other
 //              shard. For other locks it is at the table's start: among the rows, it would have to
 //              wait for the readers that share the lock. Each transaction has its own keys there.
+//              Those for single rows sort like the rows, so a split can keep them together.
 //              A holder of LOCK TABLE also marks each further shard of its rows (TX-ROW-LOCKS).
 // Bounds:      beyond NotedLocks::kMax locks, a lock of rows stands for its whole table.
 // Owner:       a SqlTransaction, on its loop.
