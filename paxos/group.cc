@@ -23,6 +23,8 @@ constexpr size_t kNodesMax = 4 * Configuration::kMembersMax;
 
 // The limit on Replica::Tick() calls in one turn, when the kernel keeps asking for another.
 constexpr int kTicksMax = 4;
+// How long a node may lack its replica of a split's child, because its parent replica is behind.
+constexpr Duration kBirthMax = std::chrono::seconds(10);
 
 ReplicaOptions WithSelf(ReplicaOptions options, ReplicaId self) {
   options.self = self;
@@ -471,6 +473,70 @@ void Group::WasCut(Slot before) {
 // may then have to fetch all others from the witness.
 Slot Group::NeededAfter() const {
   return witness() ? std::min(applied(), replica_.acceptor().truncated_by_all()) : applied();
+}
+
+// --- Accessors ---
+
+std::optional<runtime::NodeId> Group::leader_node() const {
+  const Member* const leader = replica_.configuration().Find(replica_.leader_hint());
+  if (leader != nullptr) return leader->node;
+  // The leader may have joined in a configuration that this replica has not seen.
+  const auto heard = nodes_.find(replica_.leader_hint());
+  return heard == nodes_.end() ? std::nullopt : std::optional(heard->second);
+}
+
+bool Group::IsAbsent(ReplicaId replica) const {
+  const auto reported = absent_.find(replica);
+  if (reported == absent_.end()) return false;
+  const bool from_split = founding_ != nullptr && founding_->parent != storage::GroupId() &&
+                          founding_->configuration.Find(replica) != nullptr;
+  return !from_split || home_.Now().monotonic >= reported->second + kBirthMax;
+}
+
+std::vector<runtime::NodeId> Group::absent() const {
+  std::vector<runtime::NodeId> nodes;
+  for (const Member& member : replica_.configuration().members()) {
+    if (member.voter && IsAbsent(member.replica)) nodes.push_back(member.node);
+  }
+  return nodes;
+}
+
+std::vector<runtime::NodeId> Group::outrun() const {
+  const std::vector<Member>& members = replica_.configuration().members();
+  std::optional<Slot> discarded;
+  for (const Member& member : members) {
+    const Peer* const peer = replica_.FindPeer(member.replica);
+    if (member.has_rows() || peer == nullptr) continue;
+    if (!discarded || peer->truncated_through < *discarded) discarded = peer->truncated_through;
+  }
+  std::vector<runtime::NodeId> nodes;
+  if (!discarded) return nodes;
+  for (const Member& member : members) {
+    const Peer* const peer = replica_.FindPeer(member.replica);
+    // Nothing is known of a member that has not reported to this leader.
+    if (!member.may_lead() || peer == nullptr || peer->durable_through == Slot()) continue;
+    const bool silent = peer->heard_at + home_.options().replica.lease < home_.Now().monotonic;
+    if (silent && peer->durable_through < *discarded) nodes.push_back(member.node);
+  }
+  return nodes;
+}
+
+GroupStatus Group::status() const {
+  return {.group = id_,
+          .self = replica_.self(),
+          .role = replica_.role(),
+          .installed = applier_.installed(),
+          .promised = replica_.hard_state().promised,
+          .leader = replica_.leader_hint(),
+          .lease_end = replica_.lease_end(),
+          .chosen_through = replica_.chosen_through(),
+          .applied = applier_.applied(),
+          .applied_timestamp = applier_.state().timestamp,
+          .safe_time = PaxosSafeTime(),
+          .open_slots = replica_.window().open_slots(),
+          .open_bytes = replica_.window().open_bytes(),
+          .log_bytes = log_meter_.bytes(),
+          .configuration = replica_.configuration()};
 }
 
 }  // namespace paxos

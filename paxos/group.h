@@ -14,7 +14,8 @@
 //              or served to other replicas.
 // Waiting:     calls obey the caller's deadline and cancellation. Proposals made during a hand-over
 //              wait for its end, and then fail with NotLeader(the successor).
-// Bounded:     Propose() returns Overloaded() when the kernel's window (ReplicaOptions) is full.
+// Bounded:     while the kernel's window (ReplicaOptions) is full, proposals wait in a queue. They
+//              fail with Overloaded() if that is full too, or after five seconds (PX-PIPELINE).
 // Errors:      see errors.h. While the disk refuses writes, new proposals fail with DiskTrouble(),
 //              and pending ones wait until it recovers.
 // Concurrency: one loop.
@@ -39,6 +40,7 @@
 #include "paxos/group_home.h"
 #include "paxos/kernel/replica.h"
 #include "paxos/log_meter.h"
+#include "paxos/proposal_queue.h"
 #include "paxos/signal.h"
 #include "paxos/state_machine.h"
 #include "runtime/tasks/task.h"
@@ -363,6 +365,13 @@ class Group final : private Applier::Listener {
   bool NobodyLeads() const;
   // Converts a kernel error to one of errors.h. Returns OK if the caller should retry soon.
   absl::Status Judge(const absl::Status& refusal) const;
+  // Gives the command a slot, or returns an error like those of the kernel. `may_take_room` is
+  // false if earlier proposals wait for room.
+  absl::StatusOr<Proposed> Assign(const std::string& command, Timestamp at_least,
+                                  bool may_take_room);
+  // Joins the queue if `place` is empty. Returns when the proposal is first and may have room.
+  runtime::Task<absl::Status> AwaitRoom(std::optional<ProposalQueue::Place>* place, size_t bytes,
+                                        MonotonicTime end);
   // Converts the result of Replica::Pin() or Guard() to an error of errors.h.
   absl::Status ToPromiseError(const absl::Status& promised) const;
   runtime::Task<absl::StatusOr<Proposed>> WaitForOutcome(Proposed proposed, Until until);
@@ -410,6 +419,7 @@ class Group final : private Applier::Listener {
   Slot aged_through_;  // The log need not keep this slot for a member that lags.
   GroupPlace place_;
 
+  ProposalQueue queue_;
   std::deque<SaveUnderWay> saves_;
   // Chosen entries that cannot be applied until they are durable in the local log.
   std::deque<Chosen> chosen_;

@@ -1,4 +1,4 @@
-// The public calls of Group: proposals, reads, membership changes, hand-overs and status.
+// The public calls of Group: proposals, reads, membership changes and hand-overs.
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +9,7 @@
 #include "paxos/group.h"
 #include "paxos/instruments.h"
 #include "paxos/store_rescue.h"
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "runtime/levels/cluster_level.h"
@@ -31,8 +32,10 @@ constexpr Duration kHold = std::chrono::milliseconds(250);
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 // A new voter counts as nearly caught up if it lacks fewer slots than this.
 constexpr runtime::Threshold kNearlySlots{256, 4};
-// How long a node may lack its replica of a split's child, because its parent replica is behind.
-constexpr Duration kBirthMax = std::chrono::seconds(10);
+// How long a proposal waits for room in the window. A gateway's call lasts twice as long.
+constexpr Duration kRoomWaitMax = std::chrono::seconds(5);
+// The proposals that wait may fill this number of windows, or one while memory is tight.
+constexpr runtime::Threshold kQueuedWindowsMax{16, 4};
 
 }  // namespace
 
@@ -163,6 +166,36 @@ absl::Status Group::Judge(const absl::Status& refusal) const {
   }
 }
 
+absl::StatusOr<Proposed> Group::Assign(const std::string& command, Timestamp at_least,
+                                       bool may_take_room) {
+  if (lead_ && !serving_) {
+    return absl::UnavailableError("the new leader is still applying earlier entries");
+  }
+  if (!may_take_room && serving_) return absl::ResourceExhaustedError("others wait for room");
+  if (hold_until_ > In(Duration(0))) return absl::UnavailableError("the members are to be changed");
+  return replica_.Propose(command, at_least, home_.Now());
+}
+
+runtime::Task<absl::Status> Group::AwaitRoom(std::optional<ProposalQueue::Place>* place,
+                                             size_t bytes, MonotonicTime end) {
+  if (!place->has_value()) {
+    const size_t window = home_.options().replica.open_bytes_max;
+    const size_t windows = runtime::IsMemoryTight() ? 1 : size_t{kQueuedWindowsMax};
+    if (bytes > window || queue_.bytes() + bytes > windows * window) co_return Overloaded(id_);
+    home_.world().experiments().Probe("paxos.waits_for_room");
+    place->emplace(&queue_, bytes);
+  }
+  if (In(Duration(0)) >= end) co_return Overloaded(id_);
+  if ((*place)->first()) {
+    CO_RETURN_IF_ERROR(co_await changed_.Wait(end));
+  } else {
+    CO_RETURN_IF_ERROR(co_await (*place)->WaitForTurn(end));
+  }
+  // The hand-over may wait for the proposer's read guard, so the proposer must not wait for it.
+  if (replica_.role() == Role::kAbdicating) co_return NotNow(id_, "the lead is being handed over");
+  co_return absl::OkStatus();
+}
+
 runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Timestamp at_least,
                                                        Until until, std::optional<Ballot> under,
                                                        ProposalTimes* times,
@@ -174,29 +207,34 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
   // Check before using home_: an ended group may outlive its host.
   if (ended_) co_return NoSuchGroup(id_);
   const MonotonicTime begin = In(Duration(0));
-  const MonotonicTime end = HandOverDeadline();
+  MonotonicTime end = HandOverDeadline();
+  std::optional<ProposalQueue::Place> place;
   while (true) {
     CO_RETURN_IF_ERROR(CheckWritable());
     if (under && replica_.leading_ballot() != under) co_return NotLeading();
     Wake();
-    absl::Status refusal;
-    if (lead_ && !serving_) {
-      refusal = absl::UnavailableError("the new leader is still applying earlier entries");
-    } else if (hold_until_ > In(Duration(0))) {
-      refusal = absl::UnavailableError("the members are to be changed");
-    } else {
-      const absl::StatusOr<Proposed> proposed = replica_.Propose(command, at_least, home_.Now());
-      if (proposed.ok()) {
-        home_.instruments().proposals.Add();
-        std::optional<Timing> timing;
-        if (times != nullptr) timing.emplace(this, proposed->slot, times);
-        if (assigned) assigned(*proposed);
-        Changed();
-        const absl::StatusOr<Proposed> waiter = co_await WaitForOutcome(*proposed, until);
-        if (waiter.ok()) home_.instruments().commit_time.Record(In(Duration(0)) - begin);
-        co_return waiter;
-      }
-      refusal = proposed.status();
+    const absl::StatusOr<Proposed> proposed =
+        Assign(command, at_least, /*may_take_room=*/place ? place->first() : queue_.empty());
+    if (proposed.ok()) {
+      place.reset();
+      home_.instruments().proposals.Add();
+      std::optional<Timing> timing;
+      if (times != nullptr) timing.emplace(this, proposed->slot, times);
+      if (assigned) assigned(*proposed);
+      Changed();
+      const absl::StatusOr<Proposed> waiter = co_await WaitForOutcome(*proposed, until);
+      if (waiter.ok()) home_.instruments().commit_time.Record(In(Duration(0)) - begin);
+      co_return waiter;
+    }
+    const absl::Status& refusal = proposed.status();
+    if (absl::IsResourceExhausted(refusal)) {
+      const absl::Status waited =
+          co_await AwaitRoom(&place, sizeof(Entry) + command.size(), begin + kRoomWaitMax);
+      if (!waited.ok() && !ended_) home_.instruments().proposals_refused.Add();
+      CO_RETURN_IF_ERROR(waited);
+      if (ended_) co_return NoSuchGroup(id_);
+      end = HandOverDeadline();
+      continue;
     }
     absl::Status judged = Judge(refusal);
     // A lapsed lease is soon renewed or lost.
@@ -525,70 +563,6 @@ void Group::OnReportedMembers(const Configuration& said, Slot since) {
 void Group::SetFirstCandidate(ReplicaId first) {
   replica_.SetFirstCandidate(first, home_.Now());
   Changed();
-}
-
-// --- Accessors ---
-
-std::optional<runtime::NodeId> Group::leader_node() const {
-  const Member* const leader = replica_.configuration().Find(replica_.leader_hint());
-  if (leader != nullptr) return leader->node;
-  // The leader may have joined in a configuration that this replica has not seen.
-  const auto heard = nodes_.find(replica_.leader_hint());
-  return heard == nodes_.end() ? std::nullopt : std::optional(heard->second);
-}
-
-bool Group::IsAbsent(ReplicaId replica) const {
-  const auto reported = absent_.find(replica);
-  if (reported == absent_.end()) return false;
-  const bool from_split = founding_ != nullptr && founding_->parent != storage::GroupId() &&
-                          founding_->configuration.Find(replica) != nullptr;
-  return !from_split || home_.Now().monotonic >= reported->second + kBirthMax;
-}
-
-std::vector<runtime::NodeId> Group::absent() const {
-  std::vector<runtime::NodeId> nodes;
-  for (const Member& member : replica_.configuration().members()) {
-    if (member.voter && IsAbsent(member.replica)) nodes.push_back(member.node);
-  }
-  return nodes;
-}
-
-std::vector<runtime::NodeId> Group::outrun() const {
-  const std::vector<Member>& members = replica_.configuration().members();
-  std::optional<Slot> discarded;
-  for (const Member& member : members) {
-    const Peer* const peer = replica_.FindPeer(member.replica);
-    if (member.has_rows() || peer == nullptr) continue;
-    if (!discarded || peer->truncated_through < *discarded) discarded = peer->truncated_through;
-  }
-  std::vector<runtime::NodeId> nodes;
-  if (!discarded) return nodes;
-  for (const Member& member : members) {
-    const Peer* const peer = replica_.FindPeer(member.replica);
-    // Nothing is known of a member that has not reported to this leader.
-    if (!member.may_lead() || peer == nullptr || peer->durable_through == Slot()) continue;
-    const bool silent = peer->heard_at + home_.options().replica.lease < home_.Now().monotonic;
-    if (silent && peer->durable_through < *discarded) nodes.push_back(member.node);
-  }
-  return nodes;
-}
-
-GroupStatus Group::status() const {
-  return {.group = id_,
-          .self = replica_.self(),
-          .role = replica_.role(),
-          .installed = applier_.installed(),
-          .promised = replica_.hard_state().promised,
-          .leader = replica_.leader_hint(),
-          .lease_end = replica_.lease_end(),
-          .chosen_through = replica_.chosen_through(),
-          .applied = applier_.applied(),
-          .applied_timestamp = applier_.state().timestamp,
-          .safe_time = PaxosSafeTime(),
-          .open_slots = replica_.window().open_slots(),
-          .open_bytes = replica_.window().open_bytes(),
-          .log_bytes = log_meter_.bytes(),
-          .configuration = replica_.configuration()};
 }
 
 }  // namespace paxos

@@ -141,26 +141,38 @@ TEST(HostTest, ACommandThatIsNotDueDoesNotDelayEarlierOnes) {
   EXPECT_THAT(machine.batches, testing::ElementsAre(2, 1, 1, 1));
 }
 
-TEST(HostTest, ProposalsPastTheBoundAreRefusedAtOnce) {
+Task<void> ProposeBytes(std::shared_ptr<Group> group, size_t bytes,
+                        std::optional<absl::StatusOr<Proposed>>* result) {
+  *result = co_await group->Propose("a=" + std::string(bytes, '1'), Timestamp::Min());
+}
+
+TEST(HostTest, ProposalsWaitForRoomInTheirOrderUpToABound) {
   HostOptions options;
-  options.replica.open_slots_max = 8;
+  options.replica.open_bytes_max = 10'000;
   Cluster cluster(3, 1, options);
   cluster.CreateGroup(3);
   const int leader = cluster.AwaitLeader();
-  std::vector<absl::Status> results;
-  for (int i = 0; i < 20; ++i) {
-    cluster.program(leader)->scope().Spawn(ProposeOnce(cluster.group(leader), &results));
+  std::vector<std::optional<absl::StatusOr<Proposed>>> results(60);
+  for (size_t i = 0; i < results.size(); ++i) {
+    // The first never fits. A small one would fit beside the large one before it.
+    const size_t bytes = i == 0 ? 10'000 : i < 20 && i % 2 == 0 ? 10 : 6000;
+    cluster.program(leader)->scope().Spawn(ProposeBytes(cluster.group(leader), bytes, &results[i]));
+    cluster.RunFor(1us);
   }
-  cluster.RunFor(100ms);
-  ASSERT_THAT(results, SizeIs(20));
-  int refused = 0;
-  for (const absl::Status& result : results) {
-    if (result.ok()) continue;
-    ++refused;
-    EXPECT_TRUE(absl::IsResourceExhausted(result)) << result;
-    EXPECT_EQ(RetryOf(result), Retry::kHere);
+  cluster.RunFor(2s);
+  Slot last;
+  for (size_t i = 0; i < results.size(); ++i) {
+    const absl::StatusOr<Proposed>& result = results[i].value();
+    // One large command is in the window, and 26 are in the queue.
+    ASSERT_EQ(result.ok(), i > 0 && i < 37) << i << ": " << result.status();
+    if (result.ok()) {
+      EXPECT_GT(result->slot, last);
+      last = result->slot;
+    } else {
+      EXPECT_TRUE(absl::IsResourceExhausted(result.status())) << result.status();
+      EXPECT_EQ(RetryOf(result.status()), Retry::kHere);
+    }
   }
-  EXPECT_EQ(refused, 12);
 }
 
 // --- Handing over ---

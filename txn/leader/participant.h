@@ -223,10 +223,6 @@ class Participant {
   absl::Status NotLeading(const GroupPtr& group) const;
   // Returns ABORTED, with the reason, if the transaction ended here recently.
   absl::Status CheckNotEnded(const TransactionId& id) const;
-  // One attempt of LogPrepare(). After RESOURCE_EXHAUSTED, nothing was logged.
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(
-      GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare, runtime::Timestamp at_least,
-      truetime::Interval* clock, paxos::ProposalTimes* times);
 
   // Phase 1 of a transaction whose gateway waits for the report.
   struct Awaited {

@@ -31,8 +31,6 @@ using runtime::Now;
 
 // The pause between attempts to reach the coordinator.
 constexpr runtime::Duration kReportPause = std::chrono::milliseconds(100);
-// How long the prepare of a large transaction waits for a free slot in the log's window.
-constexpr runtime::Duration kSlotWaitMax = std::chrono::seconds(1);
 
 // Builds a phase 1 report. The caller sets its timestamp.
 proto::ReportRequest NewReport(const PrepareCall& call, GroupId participant,
@@ -258,24 +256,6 @@ Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot b
                                                         txn::Prepare prepare, Timestamp at_least,
                                                         truetime::Interval* clock,
                                                         paxos::ProposalTimes* times) {
-  // A refusal aborts the transaction. A large one would lose all its parts, so it waits while the
-  // log's window is full.
-  const runtime::MonotonicTime end = Now() + kSlotWaitMax;
-  while (prepare.parts > 0 && Now() < end) {
-    const absl::StatusOr<Timestamp> prepared =
-        co_await ProposePrepare(group, ballot, prepare, at_least, clock, times);
-    if (!absl::IsResourceExhausted(prepared.status())) co_return prepared;
-    CO_RETURN_IF_ERROR(co_await group->WaitForChange(end));
-  }
-  co_return co_await ProposePrepare(std::move(group), ballot, std::move(prepare), at_least, clock,
-                                    times);
-}
-
-Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ballot ballot,
-                                                            txn::Prepare prepare,
-                                                            Timestamp at_least,
-                                                            truetime::Interval* clock,
-                                                            paxos::ProposalTimes* times) {
   CO_RETURN_IF_ERROR(context_.CheckSpaceFor(*group, prepare.writes));
   // The proposal would wait for the hand-over, and the hand-over for this transaction's guard.
   if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
