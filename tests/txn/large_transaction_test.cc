@@ -158,6 +158,26 @@ TEST_F(Loads, LeaveNoPartsAfterARollback) {
   EXPECT_EQ(StagedParts(), 0u);
 }
 
+TEST_F(Loads, ThatStayOpenLetASplitHoldOthersBackOnlyOnce) {
+  Write("open");
+  ASSERT_GT(StagedParts(), 0u);
+  const int leader = cluster_.AwaitLeader(1);
+  for (const bool first : {true, false}) {
+    const auto split = std::make_shared<std::optional<absl::Status>>();
+    const SplitOrder order{.generation = 1, .at = "b", .child = GroupId(9)};
+    cluster_.Begin(leader,
+                   KeepResult(cluster_.program(leader)->shards().Split(GroupId(1), order), split));
+    cluster_.RunFor(std::chrono::milliseconds(100));
+    EXPECT_EQ(split->has_value(), !first);
+    Transaction* const other = Begin();
+    for (int i = 0; i < 100; ++i) ASSERT_TRUE(other->Put(absl::StrCat("c", i), "large").ok());
+    EXPECT_EQ(Await(other->Commit()).status(), absl::OkStatus());
+    EXPECT_THAT(split->value().ToString(), testing::HasSubstr("a large transaction"));
+    cluster_.RunFor(std::chrono::seconds(20));
+  }
+  ExpectToCommit("open");
+}
+
 TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
   std::string value;
   while (value.size() < (5 << 20)) absl::StrAppend(&value, value.size(), std::string(1000, ' '));
@@ -211,6 +231,7 @@ class BusyLog : public testing::Test {
   static constexpr int kGateway = 4;
   static constexpr size_t kWindowSlots = 16;
   static constexpr int kLarge = 100;  // Rows that make more parts than the window has slots.
+  static constexpr int kRows = 30;    // These are still staged.
   using Result = std::shared_ptr<std::optional<absl::Status>>;
 
   static runtime::Task<absl::Status> Write(Gateway* gateway, std::string prefix, int rows) {
@@ -220,10 +241,10 @@ class BusyLog : public testing::Test {
     co_return (co_await writer->Commit()).status();
   }
 
-  // Starts a transaction that writes `rows` new rows to shard 1.
-  Result BeginWrite(int rows) {
+  // Starts a transaction that writes `rows` new rows, by default to shard 1.
+  Result BeginWrite(int rows, const char* first_letter = "a") {
     Result result = std::make_shared<std::optional<absl::Status>>();
-    const std::string prefix = absl::StrCat("a", ++writes_, "-");
+    const std::string prefix = absl::StrCat(first_letter, ++writes_, "-");
     cluster_.Begin(kGateway, KeepResult(Write(cluster_.gateway(kGateway), prefix, rows), result));
     return result;
   }
@@ -240,6 +261,42 @@ class BusyLog : public testing::Test {
     return large->value();
   }
 
+  // Gives an order to the leader of shard 1, while three clients commit large transactions without
+  // a pause.
+  template <typename Order>
+  absl::Status OrderAmongLargeCommits(const char* first_letter, Order order) {
+    std::vector<Result> clients;
+    const auto run_clients = [&] {
+      for (Result& client : clients) {
+        if (client->has_value()) client = large_.emplace_back(BeginWrite(kRows, first_letter));
+      }
+      cluster_.RunFor(std::chrono::milliseconds(1));
+    };
+    for (int i = 0; i < 2000; ++i) {
+      if (i % 100 == 0 && clients.size() < 3) clients.push_back(BeginWrite(kRows, first_letter));
+      run_clients();
+    }
+    const int leader = cluster_.AwaitLeader(1);
+    const Result done = std::make_shared<std::optional<absl::Status>>();
+    cluster_.Begin(leader, KeepResult(order(&cluster_.program(leader)->shards()), done));
+    while (!done->has_value()) run_clients();
+    return done->value();
+  }
+
+  // The child gets keys that nobody writes, since the gateway's map never changes. Yet they lie
+  // below the staged keys, which therefore stand in the split's way.
+  static runtime::Task<absl::Status> Split(ShardServer* shards) {
+    return shards->Split(GroupId(1),
+                         {.generation = 1, .at = "0", .child = GroupId(9), .within = {"0", "1"}});
+  }
+
+  void ExpectToCommit(const std::vector<Result>& results) {
+    for (const Result& result : results) {
+      ASSERT_TRUE(cluster_.RunUntil([&] { return result->has_value(); }));
+      ASSERT_EQ(result->value(), absl::OkStatus());
+    }
+  }
+
   TransactionClusterOptions Options() {
     TransactionClusterOptions options{
         .universe = {.buggify = false, .link = {.delay_min = std::chrono::milliseconds(10)}},
@@ -249,6 +306,7 @@ class BusyLog : public testing::Test {
   }
 
   int writes_ = 0;
+  std::vector<Result> large_;
   simulated::MemoryScratch scratch_;
   TransactionCluster cluster_{1, Options()};
 };
@@ -258,9 +316,33 @@ TEST_F(BusyLog, SmallCommitsDoNotStarveALargeTransaction) {
   EXPECT_EQ(WriteAmongSmallCommits(std::chrono::milliseconds(2)), absl::OkStatus());
 }
 
-// At this rate, the window is often full.
+// At this rate, the window is mostly full.
 TEST_F(BusyLog, ALargeTransactionWaitsForASlotToPrepare) {
   EXPECT_EQ(WriteAmongSmallCommits(std::chrono::milliseconds(1)), absl::OkStatus());
+}
+
+TEST_F(BusyLog, CommitsAndASplitWaitForRoom) {
+  std::vector<Result> small;
+  for (size_t i = 0; i < 10 * kWindowSlots; ++i) small.push_back(BeginWrite(1));
+  const int leader = cluster_.AwaitLeader(1);
+  const auto group = cluster_.program(leader)->host()->FindGroup(GroupId(1));
+  ASSERT_TRUE(
+      cluster_.RunUntil([&] { return group->replica().window().open_slots() == kWindowSlots; }));
+  cluster_.RunFor(std::chrono::milliseconds(10));
+  EXPECT_EQ(cluster_.Await(leader, Split(&cluster_.program(leader)->shards())), absl::OkStatus());
+  ExpectToCommit(small);
+}
+
+TEST_F(BusyLog, LargeTransactionsDoNotStarveASplit) {
+  EXPECT_EQ(OrderAmongLargeCommits("a", Split), absl::OkStatus());
+  ExpectToCommit(large_);
+}
+
+TEST_F(BusyLog, LargeTransactionsDoNotStarveAMerge) {
+  const auto merge = [](ShardServer* shards) {
+    return shards->Merge(GroupId(1), {.generation = 1, .right = GroupId(2), .right_generation = 1});
+  };
+  EXPECT_EQ(OrderAmongLargeCommits("i", merge), absl::OkStatus());
 }
 
 TEST_F(BusyLog, PartsLeaveRoomForSmallCommits) {

@@ -37,6 +37,7 @@ namespace {
 constexpr runtime::Duration kLocksMax = std::chrono::seconds(1);
 constexpr runtime::Duration kCopiesMax = std::chrono::milliseconds(500);
 constexpr runtime::Duration kCopiesLook = std::chrono::milliseconds(2);
+constexpr char kHasParts[] = "a large transaction is committing in the shard";
 
 MonotonicTime In(runtime::Duration length) { return runtime::Executor::Current().Now() + length; }
 
@@ -73,6 +74,12 @@ bool IsHeldUp(const GroupPtr& group, const Participant& participant, Timestamp n
   return std::ranges::any_of(participant.transactions(), [&](const auto& one) {
     return one.first.begun + kLocksMax < now && !locks->HeldBy(one.first).empty();
   });
+}
+
+// Whether a transaction that has long been open has staged parts in the shard.
+bool HasOldParts(const GroupPtr& group, Timestamp now) {
+  return std::ranges::any_of(MachineOf(group).staging().summaries(),
+                             [now](const auto& one) { return one.first.begun + kLocksMax < now; });
 }
 
 }  // namespace
@@ -181,8 +188,8 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
   if (participant_.IsOpen(attempt.id))
     co_return Refuse(Refusal::Kind::kUnknown, "duplicate merge request");
   // The offer would fail, after its wait for the locks had held up all younger transactions.
-  if (MachineOf(group).HasStagedFrom("")) {
-    co_return Refuse(Refusal::Kind::kAborted, "a large transaction is committing in the shard");
+  if (HasOldParts(group, context_.truetime.Now().earliest)) {
+    co_return Refuse(Refusal::Kind::kAborted, kHasParts);
   }
   if (IsHeldUp(group, participant_, context_.truetime.Now().earliest)) {
     co_return Refuse(Refusal::Kind::kAborted, "a long transaction holds locks in the shard");
@@ -236,6 +243,11 @@ Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxo
           .status());
   CO_RETURN_IF_ERROR(
       co_await participant_.AwaitProposed(group, offer.id, Sees::kApplied, kLocksMax));
+  // TX-STAGE: nobody stages without a lock, so the parts that are left are about to be dropped.
+  for (const MonotonicTime end = In(kCopiesMax); MachineOf(group).HasStagedFrom("");) {
+    if (In({}) >= end) co_return Refuse(Refusal::Kind::kAborted, kHasParts);
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCopiesLook));
+  }
   if (participant_.ballot() != ballot) co_return paxos::NotLeader(group->id(), std::nullopt);
   CO_ASSIGN_OR_RETURN(const Timestamp at_least, participant_.NextWrite());
   CO_RETURN_IF_ERROR(participant_.BeginCommit(offer.id, {}));

@@ -13,16 +13,6 @@
 
 namespace txn {
 
-namespace {
-
-absl::Status CheckNotStaged(const GroupPtr& group, const Key& from) {
-  if (!MachineOf(group).HasStagedFrom(from)) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("shard ", group->id().value(), " is committing a large transaction"));
-}
-
-}  // namespace
-
 Shard::Shard(const ShardContext* context, storage::GroupId group)
     : context_(*context),
       scope_(runtime::Executor::Current()),
@@ -53,6 +43,9 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
 // --- Splits ---
 
 runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
+  CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
+  Stager::Hold hold(&stager_, order.at);
+  CO_RETURN_IF_ERROR(co_await hold.AwaitUnstaged(group));
   // TX-PROMISE: the child's first commits would have to wait for the promises on its keys.
   const MonotonicTime end = runtime::Now() + context_.options.participant.guard_length;
   while (!participant_.StopPromising({order.at, ""}) && runtime::Now() < end) {

@@ -10,8 +10,10 @@
 #include "runtime/admission/throttle.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
+#include "runtime/tasks/sleep.h"
 #include "runtime/tasks/when.h"
 #include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 #include "storage/store/store.h"
 #include "txn/calls/bills.h"
 #include "txn/calls/calls.h"
@@ -31,6 +33,12 @@ constexpr runtime::Threshold kUnstagesAtOnce{4, 1};
 constexpr runtime::Threshold kDrainsMax{2, 1};
 // AwaitInstall() answers within this time, well before its call times out.
 constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
+// How long splits may hold back new parts. Calls and orders last twice as long.
+constexpr Duration kHoldMax = std::chrono::seconds(5);
+// After splits have held a part back, they hold none for this time.
+constexpr Duration kHoldPause = std::chrono::seconds(5);
+// How often a split and the parts that it holds back look at each other.
+constexpr Duration kHoldLook = std::chrono::milliseconds(10);
 // An install only moves rows. Until it ends, it keeps the shard from collecting any garbage.
 constexpr storage::Room kRoomToInstall = storage::Room::kDeletions;
 
@@ -43,11 +51,9 @@ storage::Room RoomForPart(absl::string_view part) {
   return only_deletes ? storage::Room::kDeletions : storage::Room::kAll;
 }
 
-bool IsWindowHalfFull(const GroupPtr& group) {
+bool FillHalfOfWindow(const GroupPtr& group, size_t parts, size_t bytes) {
   const paxos::ReplicaOptions& options = group->home().options().replica;
-  const paxos::LogWindow& window = group->replica().window();
-  return window.open_bytes() >= options.open_bytes_max / 2 ||
-         window.open_slots() >= options.open_slots_max / 2;
+  return 2 * bytes >= options.open_bytes_max || 2 * parts >= options.open_slots_max;
 }
 
 // Waits up to a second while LevelDB is behind with its flushes. Parts would otherwise fill its
@@ -97,7 +103,77 @@ Task<absl::StatusOr<std::string>> CheckedPart(runtime::World* world, std::string
                                           runtime::Blocks::kForClient);
 }
 
+bool HasStagedFrom(const GroupPtr& group, const TransactionId& id, const Key& from) {
+  const auto& staged = MachineOf(group).staging().summaries();
+  const auto found = staged.find(id);
+  return found != staged.end() && found->second.last_key >= from;
+}
+
 }  // namespace
+
+// --- Splits ---
+
+absl::Status CheckNotStaged(const GroupPtr& group, const Key& from) {
+  if (!MachineOf(group).HasStagedFrom(from)) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("shard ", group->id().value(), " is committing a large transaction"));
+}
+
+Stager::Hold::Hold(Stager* stager, Key from)
+    : stager_(*stager), from_(stager->wanted_.insert(std::move(from))) {}
+
+Task<absl::Status> Stager::Hold::AwaitUnstaged(GroupPtr group) {
+  const Key& from = *from_;
+  const auto blocks = [&](const TransactionId& id) { return HasStagedFrom(group, id, from); };
+  if (std::ranges::any_of(stager_.outlasted_, blocks)) co_return CheckNotStaged(group, from);
+  const MonotonicTime begin = runtime::Now();
+  if (begin >= stager_.holds_again_at_) stager_.holds_until_ = begin + kHoldMax;
+  const MonotonicTime end = stager_.holds_until_;
+  std::vector<TransactionId> awaited;
+  for (const auto& [id, summary] : MachineOf(group).staging().summaries()) awaited.push_back(id);
+
+  const std::multiset<Key>& proposed = stager_.proposed_parts_;
+  while (MachineOf(group).HasStagedFrom(from) || proposed.upper_bound(from) != proposed.end()) {
+    CO_RETURN_IF_ERROR(stager_.participant_.CheckLeads(group));
+    if (runtime::Now() >= end) {
+      if (end == begin + kHoldMax) stager_.outlasted_.insert(awaited.begin(), awaited.end());
+      co_return CheckNotStaged(group, from);
+    }
+    stager_.context_.world.experiments().Probe("txn.split_waits_for_parts");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kHoldLook));
+  }
+  co_return absl::OkStatus();
+}
+
+bool Stager::HoldsBack(const GroupPtr& group, const TransactionId& id, const Key& end) const {
+  if (wanted_.empty() || end <= *wanted_.begin() || runtime::Now() >= holds_until_) return false;
+  const LockTable* const locks = participant_.lock_table();
+  if (locks == nullptr) return false;
+  // The split waits for those that have staged its keys, and for all whose locks these wait for.
+  std::set<TransactionId> seen = {id};
+  for (std::vector<TransactionId> next = {id}; !next.empty();) {
+    const TransactionId one = next.back();
+    next.pop_back();
+    if (HasStagedFrom(group, one, *wanted_.begin())) return false;
+    for (const WaitEdge& edge : locks->WaitersFor(one)) {
+      if (seen.insert(edge.waiter).second) next.push_back(edge.waiter);
+    }
+  }
+  return true;
+}
+
+Task<absl::Status> Stager::YieldToSplit(GroupPtr group, TransactionId id, Key end) {
+  const MonotonicTime until = runtime::Now() + context_.options.calls.attempt_max / 2;
+  while (HoldsBack(group, id, end)) {
+    holds_again_at_ = holds_until_ + kHoldPause;
+    if (runtime::Now() >= until)
+      co_return Refuse(Refusal::Kind::kNotNow, "the shard is being split");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kHoldLook));
+  }
+  co_return absl::OkStatus();
+}
+
+// --- Parts ---
 
 Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
@@ -109,19 +185,23 @@ Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::Sta
   CO_ASSIGN_OR_RETURN(
       stage.part,
       co_await CheckedPart(&context_.world, std::move(*request.mutable_stage()->mutable_part())));
+  CO_ASSIGN_OR_RETURN(const KeyRange span, SpanOfPart(stage.part));
   co_await YieldToStore(group);
+  CO_RETURN_IF_ERROR(co_await YieldToSplit(group, stage.id, span.end));
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
   if (!group->CheckSpace().ok()) CO_RETURN_IF_ERROR(group->CheckSpace(RoomForPart(stage.part)));
-  // One part is always admitted. Small commits may keep the window half full indefinitely.
-  if (proposed_parts_ > 0 && IsWindowHalfFull(group)) {
+  // Only parts count here, because small commits may keep the window full indefinitely.
+  if (FillHalfOfWindow(group, proposed_parts_.size(), proposed_bytes_)) {
     co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
   }
   seen_open_[stage.id] = runtime::Now();
   const size_t bytes = stage.part.size();
-  ++proposed_parts_;
+  const auto counted = proposed_parts_.insert(span.end);
+  proposed_bytes_ += bytes;
   const absl::StatusOr<paxos::Proposed> proposed =
       co_await group->Propose(EncodeCommand(std::move(stage)), Timestamp::Min());
-  --proposed_parts_;
+  proposed_parts_.erase(counted);
+  proposed_bytes_ -= bytes;
   const absl::StatusOr<CommandResult> result =
       proposed.ok() ? ResultOf(group, proposed->slot) : proposed.status();
   // A part may be logged twice, so the gateway can simply repeat the request.
@@ -160,6 +240,7 @@ void Stager::RunPeriodicWork(const GroupPtr& group) {
   }
   const auto& staged = machine.staging().summaries();
   std::erase_if(seen_open_, [&staged](const auto& one) { return !staged.contains(one.first); });
+  std::erase_if(outlasted_, [&staged](const TransactionId& id) { return !staged.contains(id); });
   const MonotonicTime now = runtime::Now();
   if (const std::optional<MonotonicTime> idle = std::exchange(idle_since_, std::nullopt)) {
     for (auto& [id, seen] : seen_open_) seen = std::min(now, seen + (now - *idle));
