@@ -87,6 +87,29 @@ class Buckets(unittest.TestCase):
             self.assertEqual("{buckets=3}\n{buckets=6}\n",
                              self.client("psql", database, "-XAtqc", options))
 
+    def test_a_load_checks_and_fills_each_bucket(self):
+        self.start(1)
+        ask = self.node.sql
+        ask("""CREATE TABLE loaded (id int PRIMARY KEY WITH (buckets = 5), code int, day int);
+               CREATE UNIQUE INDEX ON loaded (code) WITH (buckets = 12);
+               CREATE INDEX ON loaded (day) WITH (buckets = 2)""")
+        load = "INSERT INTO loaded SELECT k, 3 * k, k / 1000 FROM generate_series(1, 80000) k"
+        # The load meets one such row: before it locks ranges, or later in some bucket.
+        for key, row in [("pkey", f"{k}, -1") for k in (700, 30001, 30002, 79999)] + [
+            ("code_idx", f"-1, {3 * k}") for k in (25000, 60001, 60002)
+        ]:
+            ask(f"INSERT INTO loaded VALUES ({row}, 0)")
+            with self.assertRaisesRegex(RuntimeError, f"duplicate key.*loaded_{key}"):
+                ask(load)
+            ask("DELETE FROM loaded")
+        with self.assertRaisesRegex(RuntimeError, "duplicate key"):
+            ask(f"{load} UNION ALL SELECT k, -k, 0 FROM generate_series(79000, 81000) k")
+        ask("INSERT INTO loaded VALUES (0, 150001, 0)")
+        ask(load)
+        for rows in ("id > 0", "code % 3 = 0 AND code > 0", "day >= 0 AND id <> 0"):
+            self.assertEqual(["80000"], ask(f"SELECT count(*) FROM loaded WHERE {rows}"))
+        self.assertEqual([], ask("SELECT * FROM isochron.check()"))
+
     def test_a_dropped_child_does_not_return_into_buckets(self):
         self.start(1)
         for text in (

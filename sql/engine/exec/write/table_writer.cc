@@ -229,7 +229,7 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   if (pass == Pass::kBoth && IsLoad(changes))
     CO_RETURN_IF_ERROR(co_await PackParts(&changes, &packed));
   size_t count = changes.size() * parts_.size();
-  for (const txn::SortedRows& rows : packed) count -= rows.size();
+  for (const Packed& part : packed) count -= part.empty() ? 0 : changes.size();
   Entries entries;
   entries.reserve(count);
   const auto add_entries = [&]() -> absl::Status {
@@ -284,7 +284,7 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     auto& [key, value] = *entry.added;
     CO_RETURN_IF_ERROR(context_.writes->Write({std::move(key), std::move(value), entry.columns}));
   }
-  if (!packed.empty()) CO_RETURN_IF_ERROR(WritePacked(packed));
+  if (!packed.empty()) CO_RETURN_IF_ERROR(WritePacked(packed, changes.size()));
   if (pass != Pass::kRemovals) CountChanges(changes);
   co_return absl::OkStatus();
 }

@@ -126,8 +126,10 @@ class TableWriter {
     txn::ColumnMask columns = txn::kAllColumns;  // Those that `added` may change (TX-COLUMNS).
   };
   using Entries = runtime::RecycledVector<Entry>;
+  // The entries of an index, by bucket. An index without buckets counts as one. None is empty.
+  using Packed = std::vector<txn::SortedRows>;
   // The entries of each part that are packed and checked: either all of them or none.
-  using PackedParts = std::vector<txn::SortedRows>;
+  using PackedParts = std::vector<Packed>;
 
   runtime::Task<absl::Status> LearnChanges(const Changes* changes);
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
@@ -176,18 +178,19 @@ class TableWriter {
 
   // Whether `count` such keys, from that of `first` to that of `last`, may be locked as a range.
   bool MayLockRange(const Part& part, const Change& first, const Change& last, size_t count) const;
-  // Locks the keys from `first` through `last`, unless it finds a row there.
-  runtime::Task<absl::StatusOr<bool>> LockIfEmpty(Part* part, txn::Key first, txn::Key last) const;
-  // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
+  // Locks the ranges, unless it finds a row there.
+  runtime::Task<absl::StatusOr<bool>> LockIfEmpty(Part* part,
+                                                  std::vector<txn::KeyRange> ranges) const;
+  // Clears `is_checked` for the part's entries if one range read in each bucket proves that their
+  // keys are free.
   runtime::Task<absl::Status> CheckAsRange(Part* part, Entries* entries);
   // Whether the changes are many inserts.
   bool IsLoad(const Changes& changes) const;
   absl::StatusOr<bool> MayPack(const Part& part, const Changes& changes) const;
-  // Returns no rows unless the keys ascend.
-  runtime::Task<absl::StatusOr<txn::SortedRows>> Pack(const Part* part,
-                                                      const Changes* changes) const;
+  // Returns no rows unless the keys of each bucket ascend.
+  runtime::Task<absl::StatusOr<Packed>> Pack(const Part* part, const Changes* changes) const;
   runtime::Task<absl::Status> PackParts(const Changes* changes, PackedParts* packed);
-  absl::Status WritePacked(const PackedParts& packed);
+  absl::Status WritePacked(const PackedParts& packed, size_t count);
 
   const Table& table_;
   const TableRules& rules_;
