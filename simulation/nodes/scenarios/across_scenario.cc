@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/tasks/sleep.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/node_client.h"
 #include "simulation/nodes/servers/server_cluster.h"
@@ -114,8 +115,9 @@ void RunAcross(simulated::Universe* universe) {
   for (const auto& [id, world] : universe->nodes())
     names.insert(universe->wire().links().RegionOf(id));
   const std::vector<std::string> regions(names.begin(), names.end());
-  workload::SqlAddresses addresses(universe->random().Fork(), &connector,
-                                   {.regions = regions, .patience = kAcrossPatience});
+  workload::SqlAddresses addresses(
+      universe->random().Fork(), &connector,
+      {.regions = regions, .buckets = DrawnBuckets(*universe), .patience = kAcrossPatience});
   LockTurns turns(universe);
   cluster.Open();
   cluster.Begin(PlaceAcross(universe, regions));

@@ -27,6 +27,7 @@
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
 #include "runtime/world/object_store.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/schema_leftovers.h"
 #include "simulation/nodes/servers/server_cluster.h"
@@ -185,12 +186,15 @@ Task<absl::StatusOr<std::string>> BackupClients::Ask(std::string query) {
 
 Task<absl::Status> BackupClients::Open() {
   CO_RETURN_IF_ERROR(
-      (co_await Ask(
-           DefinitionOfTag("-n") +
-           "CREATE TABLE IF NOT EXISTS steps (n int PRIMARY KEY);"
-           "CREATE UNIQUE INDEX IF NOT EXISTS by_tag ON steps (tag(n));"
-           "CREATE TABLE IF NOT EXISTS pairs (n int PRIMARY KEY) WITH (split_at = '(0)');"
-           "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY, n int) WITH (split_at = '(20)')"))
+      (co_await Ask(DefinitionOfTag("-n") +
+                    "CREATE TABLE IF NOT EXISTS steps (n int PRIMARY KEY);"
+                    "CREATE UNIQUE INDEX IF NOT EXISTS by_tag ON steps (tag(n))" +
+                    WithBuckets(universe_) +
+                    ";"
+                    "CREATE TABLE IF NOT EXISTS pairs (n int PRIMARY KEY) WITH (split_at = '(0)');"
+                    "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY" +
+                    WithBuckets(universe_) + ", n int)" +
+                    WithSplitsUnlessBuckets(universe_, "(20)")))
           .status());
   CO_RETURN_IF_ERROR((co_await Ask(DrawMarks(&random_))).status());
   CO_RETURN_IF_ERROR(co_await BackUp());
@@ -212,7 +216,8 @@ Task<absl::Status> BackupClients::Repeat(Task<absl::Status> (BackupClients::*ste
 std::string BackupClients::DrawChange(State* state) {
   if (random_.Chance(0.1)) {
     state->indexed = !state->indexed;
-    return state->indexed ? "CREATE INDEX by_n ON items (n)" : "DROP INDEX by_n";
+    return state->indexed ? "CREATE INDEX by_n ON items (n)" + WithBuckets(universe_)
+                          : "DROP INDEX by_n";
   }
   if (random_.Chance(0.03)) {
     state->items.clear();

@@ -7,6 +7,7 @@
 // checker gives each transaction of their history the guarantees of its own level.
 #include <optional>
 
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
@@ -34,6 +35,7 @@ void RunAtLevels(simulated::Universe* universe, workload::SqlLevels levels) {
   workload::SqlConstraints constraints(random.Fork(), &connector,
                                        {.clients = static_cast<int>(random.Uniform(3, 5)),
                                         .levels = levels,
+                                        .buckets = DrawnBuckets(*universe),
                                         .patience = kIsolationPatience});
   // Wounds take locks away without any fault.
   cluster.node_options().shards.participant.wound_wait = random.Chance(0.4);

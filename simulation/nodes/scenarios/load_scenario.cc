@@ -18,6 +18,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
@@ -57,8 +58,9 @@ class TableLoader {
   static constexpr int64_t kRows = 90;
 
   runtime::Task<absl::Status> LoadAndBuild(workload::SqlConnection* connection) {
-    const auto created = co_await connection->Run(absl::StrCat(
-        "CREATE TABLE ", table_, " (id int PRIMARY KEY, a int) WITH (split_at = '(30), (60)')"));
+    const auto created = co_await connection->Run(
+        absl::StrCat("CREATE TABLE ", table_, " (id int PRIMARY KEY", WithBuckets(universe_),
+                     ", a int)", WithSplitsUnlessBuckets(universe_, "(30), (60)")));
     CO_RETURN_IF_ERROR(created.status());
     absl::Status loaded;
     for (const std::string& text : DrawLoad()) {
@@ -103,11 +105,12 @@ class TableLoader {
   }
 
   runtime::Task<absl::Status> Build(workload::SqlConnection* connection) {
+    const std::string with = WithBuckets(universe_);
     const std::array<std::string, 3> changes = {
-        absl::StrCat("CREATE UNIQUE INDEX ON ", table_, " (a)"),
-        absl::StrCat("ALTER TABLE ", table_, " ADD UNIQUE (a) DEFERRABLE"),
+        absl::StrCat("CREATE UNIQUE INDEX ON ", table_, " (a)", with),
+        absl::StrCat("ALTER TABLE ", table_, " ADD UNIQUE (a)", with, " DEFERRABLE"),
         absl::StrCat("ALTER TABLE ", table_, " DROP CONSTRAINT ", table_,
-                     "_pkey, ADD PRIMARY KEY (a)")};
+                     "_pkey, ADD PRIMARY KEY (a)", with)};
     const std::string& change = changes.at(random_.Next() % changes.size());
     const absl::Status built = (co_await connection->Run(change)).status();
     if (!built.ok() && !sql::HasState(built, sql::sqlstate::kUniqueViolation)) co_return built;

@@ -43,6 +43,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/loop_shuffler.h"
 #include "simulation/nodes/servers/schema_leftovers.h"
@@ -350,6 +351,7 @@ void RunSqlSchemaScenario(Universe* universe) {
                               .auditors = 1,
                               .changers = static_cast<int>(random.Uniform(1, 2)),
                               .shards = static_cast<int>(random.Uniform(1, 3)),
+                              .buckets = DrawnBuckets(*universe),
                               .patience = kPatience});
   cluster.Open();
   // Half of the runs create the table now, and the others during the faults.

@@ -24,6 +24,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/schema_leftovers.h"
 #include "simulation/nodes/servers/server_cluster.h"
@@ -144,13 +145,14 @@ Task<absl::Status> StandbyBank::Open() {
   const std::string text = absl::Substitute(
       "DROP TABLE IF EXISTS accounts, transfers, counter, bulk, quiet;"
       "CREATE TABLE quiet AS SELECT generate_series(1, 20) AS id;"
-      "CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (split_at = '(6)');"
-      "CREATE SEQUENCE IF NOT EXISTS transfers_id_seq; CREATE TABLE transfers (id int PRIMARY KEY "
-      "DEFAULT nextval('transfers_id_seq'), ticket int, source int, target int);"
+      "CREATE TABLE accounts (id int PRIMARY KEY$2, balance int)$3;"
+      "CREATE SEQUENCE IF NOT EXISTS transfers_id_seq; CREATE TABLE transfers (id int "
+      "DEFAULT nextval('transfers_id_seq') PRIMARY KEY$2, ticket int, source int, target int);"
       "CREATE TABLE counter AS SELECT 0 AS last; CREATE TABLE bulk (id int, filler text);"
       "INSERT INTO accounts SELECT n, 0 FROM generate_series(1, $0) n;"
       "INSERT INTO bulk SELECT n, 'x' FROM generate_series(1, $1) n",
-      kAccounts, OneOf<int>(&random_, {20, 20, 20, 1100}));
+      kAccounts, OneOf<int>(&random_, {20, 20, 20, 1100}), WithBuckets(universe_),
+      WithSplitsUnlessBuckets(universe_, "(6)"));
   co_return (co_await Ask(&first_, text)).status();
 }
 
@@ -205,8 +207,9 @@ Task<absl::Status> StandbyBank::ChangeSchema() {
   workload::PatientClient client(&first_, kPatience);
   while (!stopped_) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(2s)));
-    const auto done = co_await client.RunOnce(OneOf<const char*>(
-        &random_, {"CREATE UNIQUE INDEX IF NOT EXISTS by_ticket ON transfers (ticket)",
+    const auto done = co_await client.RunOnce(OneOf<std::string>(
+        &random_, {"CREATE UNIQUE INDEX IF NOT EXISTS by_ticket ON transfers (ticket)" +
+                       WithBuckets(universe_),
                    "DROP INDEX IF EXISTS by_ticket",
                    "ALTER TABLE accounts ALTER balance TYPE int USING balance + 0",
                    "UPDATE bulk SET filler = filler || 'y' WHERE id <= 5",

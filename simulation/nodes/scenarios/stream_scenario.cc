@@ -22,6 +22,7 @@
 #include "absl/strings/substitute.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/stream_subscriber.h"
@@ -136,11 +137,11 @@ class StreamWorkload {
 
   Task<absl::Status> Open() {
     const std::string text = absl::StrCat(
-        "CREATE TABLE IF NOT EXISTS streamed (id int PRIMARY KEY, balance int, place int, token "
-        "int, "
-        "note text, ",
-        random_.Chance(0.3) ? "EXCLUDE (place WITH =)" : "UNIQUE (place)",
-        ") WITH (split_at = '(6)'); DROP PUBLICATION IF EXISTS p; "
+        "CREATE TABLE IF NOT EXISTS streamed (id int PRIMARY KEY", WithBuckets(universe_),
+        ", balance int, place int, token int, note text, ",
+        random_.Chance(0.3) ? "EXCLUDE (place WITH =)" : "UNIQUE (place)" + WithBuckets(universe_),
+        ")", WithSplitsUnlessBuckets(universe_, "(6)"),
+        "; DROP PUBLICATION IF EXISTS p; "
         "CREATE PUBLICATION p FOR TABLE streamed;",
         Refill(0));
     co_return (co_await client_.Run(text)).status();

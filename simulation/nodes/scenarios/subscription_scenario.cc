@@ -15,6 +15,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/simulated_dialer.h"
@@ -58,7 +59,9 @@ class SubscriptionWorkload {
   Task<absl::Status> Open() {
     const std::string tables =
         "DROP TABLE IF EXISTS accounts, transfers, bulk;"
-        "CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (split_at = '(6)');"
+        "CREATE TABLE accounts (id int PRIMARY KEY" +
+        WithBuckets(universe_) + ", balance int)" + WithSplitsUnlessBuckets(universe_, "(6)") +
+        ";"
         "CREATE TABLE transfers (token int, source int, target int);"
         "CREATE TABLE bulk (id int, filler text);";
     const std::string rows = absl::Substitute(

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
+#include "simulation/nodes/scenarios/drawn_buckets.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/serial/author.h"
 #include "simulation/nodes/serial/client.h"
@@ -37,10 +38,15 @@ namespace {
 
 constexpr int kClients = 5;
 
-Task<absl::Status> CreateTables(SessionConnector* connector, std::string zone) {
+Task<absl::Status> CreateTables(SessionConnector* connector, std::string zone, int buckets) {
   // The first writes of the nodes themselves can fill a small window of proposals.
   workload::PatientClient client(connector, 30s);
   CO_RETURN_IF_ERROR((co_await client.Run(CreateForClients(zone))).status());
+  for (const char* const index : {"notes_pkey", "by_account", "ledger_pkey"}) {
+    if (buckets == 0) break;
+    const std::string text = absl::StrCat("ALTER INDEX ", index, " SET (buckets = ", buckets, ")");
+    CO_RETURN_IF_ERROR((co_await client.Run(text)).status());
+  }
   co_return co_await KeepEvidence(connector);
 }
 
@@ -119,7 +125,8 @@ void RunSerialScenario(simulated::Universe* universe) {
   steady.BeSteady();
   std::deque<Client> clients;
   cluster.Open();
-  cluster.Begin(CreateTables(&steady, universe->options().geography.regions().front()));
+  cluster.Begin(CreateTables(&steady, universe->options().geography.regions().front(),
+                             DrawnBuckets(*universe)));
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
 
   const Client::Seat seat = one_node ? Client::Seat::kHome : Client::Seat::kAnywhere;

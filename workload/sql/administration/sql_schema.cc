@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/sleep.h"
@@ -29,15 +30,15 @@ constexpr char kDefault[] = "7";
 constexpr Duration kSchemaPause = 20ms;
 constexpr Duration kBetweenChanges = 300ms;
 
-constexpr char kMakeIndex[] = "CREATE INDEX IF NOT EXISTS items_value ON items (value)";
+constexpr char kMakeIndex[] = "CREATE INDEX IF NOT EXISTS items_value ON items (value)@";
 
 // Each statement is idempotent, because it is retried if the connection breaks.
 constexpr std::array<const char*, 8> kChanges = {
     kMakeIndex, "DROP INDEX IF EXISTS items_value",
-    "CREATE UNIQUE INDEX IF NOT EXISTS items_pair ON items (value, id)",
+    "CREATE UNIQUE INDEX IF NOT EXISTS items_pair ON items (value, id)@",
     "DROP INDEX IF EXISTS items_pair",
     // This index can rarely be built, and then it rejects most writes.
-    "CREATE UNIQUE INDEX IF NOT EXISTS items_once ON items (value)",
+    "CREATE UNIQUE INDEX IF NOT EXISTS items_once ON items (value)@",
     "DROP INDEX IF EXISTS items_once",
     "ALTER TABLE items ADD COLUMN IF NOT EXISTS extra integer NOT NULL DEFAULT 7",
     "ALTER TABLE items DROP COLUMN IF EXISTS extra"};
@@ -50,6 +51,13 @@ bool IsTaken(const absl::Status& status) {
 // A set of rows, each formatted as "value:id".
 using Found = std::set<std::string>;
 
+// Each range comes twice. The expressions of the second query keep it from using an index.
+constexpr char kOrderedRanges[] =
+    "SELECT id FROM items WHERE id BETWEEN 2 AND 25 ORDER BY id DESC LIMIT 12; "
+    "SELECT id FROM items WHERE id + 0 BETWEEN 2 AND 25 ORDER BY id + 0 DESC LIMIT 12; "
+    "SELECT id FROM items WHERE value > 0 ORDER BY value, id LIMIT 12; "
+    "SELECT id FROM items WHERE value + 0 > 0 ORDER BY value + 0, id + 0 LIMIT 12; ";
+
 }  // namespace
 
 SqlSchema::SqlSchema(runtime::Random random, SqlConnector* connector, SqlSchemaOptions options)
@@ -59,14 +67,19 @@ void SqlSchema::Fail(const absl::Status& why) {
   if (failure_.ok()) failure_ = why;
 }
 
+std::string SqlSchema::WithBuckets(const char* text) const {
+  const std::string with = absl::StrCat(" WITH (buckets = ", options_.buckets, ")");
+  return absl::StrReplaceAll(text, {{"@", options_.buckets > 0 ? with : ""}});
+}
+
 Task<absl::Status> SqlSchema::Open() {
   std::vector<std::string> points;
   for (int shard = 1; shard < options_.shards; ++shard) {
     points.push_back(absl::StrCat("(", 1 + options_.rows * shard / options_.shards, ")"));
   }
-  std::string text =
-      "CREATE TABLE IF NOT EXISTS items (id integer PRIMARY KEY, value integer NOT NULL)";
-  if (!points.empty()) {
+  std::string text = WithBuckets(
+      "CREATE TABLE IF NOT EXISTS items (id integer PRIMARY KEY@, value integer NOT NULL)");
+  if (!points.empty() && options_.buckets == 0) {
     absl::StrAppend(&text, " WITH (split_at = '", absl::StrJoin(points, ", "), "')");
   }
   PatientClient client(&connector_, options_.patience);
@@ -100,7 +113,7 @@ Task<void> SqlSchema::Changer() {
   PatientClient client(&connector_, options_.patience);
   while (working()) {
     const auto change = static_cast<size_t>(random_.Uniform(0, kChanges.size() - 1));
-    const absl::Status changed = (co_await client.Run(kChanges[change])).status();
+    const absl::Status changed = (co_await client.Run(WithBuckets(kChanges[change]))).status();
     if (!changed.ok() && !IsTaken(changed)) co_return Fail(changed);
     ++figures_.changes;
     if (!(co_await runtime::SleepFor(random_.Exponential(kBetweenChanges))).ok()) co_return;
@@ -122,7 +135,12 @@ Task<absl::Status> SqlSchema::Audit(PatientClient* client) {
   for (int value = 0; value < kValues; ++value) {
     absl::StrAppend(&text, "SELECT value, id FROM items WHERE value = ", value, "; ");
   }
-  CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> seen, co_await client->Run(text + "COMMIT"));
+  CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> seen,
+                      co_await client->Run(text + kOrderedRanges + "COMMIT"));
+  for (size_t i = 2 + kValues; i + 2 < seen.size(); i += 2) {
+    if (seen[i].rows != seen[i + 1].rows)
+      co_return absl::DataLossError("a range of an index has other rows, or another order");
+  }
   Found rows;
   size_t columns = 0;
   for (const auto& row : seen.at(1).rows) {
@@ -156,7 +174,7 @@ Task<absl::Status> SqlSchema::Work() {
 Task<absl::Status> SqlSchema::Close() {
   PatientClient client(&connector_, options_.patience);
   CO_RETURN_IF_ERROR(co_await Audit(&client));
-  CO_RETURN_IF_ERROR((co_await client.Run(kMakeIndex)).status());
+  CO_RETURN_IF_ERROR((co_await client.Run(WithBuckets(kMakeIndex))).status());
   co_return co_await Audit(&client);
 }
 

@@ -2,13 +2,15 @@
 // consistent.
 //
 // It creates and drops indexes and a column with a default. In every snapshot, an index must return
-// exactly the table's rows. Either all rows have the column, with its default, or none does.
+// exactly the table's rows, also for a range and in order. Either all rows have the column, with
+// its default, or none does.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_ADMINISTRATION_SQL_SCHEMA_H_
 #define WORKLOAD_SQL_ADMINISTRATION_SQL_SCHEMA_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "runtime/base/random.h"
@@ -27,6 +29,8 @@ struct SqlSchemaOptions {
   int changers = 1;
   // The number of shards that the table is split into.
   int shards = 1;
+  // If it is not 0, the key and the indexes have this number of buckets, and `shards` is ignored.
+  int buckets = 0;
   // How long one statement is tried before that counts as a failure of the cluster.
   runtime::Duration patience = std::chrono::seconds(60);
 };
@@ -54,6 +58,8 @@ class SqlSchema {
 
  private:
   bool working() const { return !stopped_ && failure_.ok(); }
+  // Replaces each @ with the parameters of an index.
+  std::string WithBuckets(const char* text) const;
   void Fail(const absl::Status& why);
   runtime::Task<void> Writer();
   runtime::Task<void> Changer();

@@ -51,10 +51,13 @@ absl::Status CheckAddress(int64_t address, const SqlResult& scan, const SqlResul
 }  // namespace
 
 Task<absl::Status> SqlAddresses::Open() {
-  std::string text =
+  const std::string buckets = absl::StrCat("buckets = ", options_.buckets);
+  std::string text = absl::Substitute(
       "CREATE TABLE IF NOT EXISTS members (region text, id int, address int, visits int, "
-      "PRIMARY KEY (region, id), UNIQUE (address) WITH (across_partitions = true)) "
-      "PARTITION BY LIST (region);";
+      "PRIMARY KEY (region, id)$0, UNIQUE (address) WITH (across_partitions = true$1)) "
+      "PARTITION BY LIST (region);",
+      options_.buckets > 0 ? " WITH (" + buckets + ")" : "",
+      options_.buckets > 0 ? ", " + buckets : "");
   for (const std::string& region : options_.regions) {
     absl::SubstituteAndAppend(&text,
                               "CREATE TABLE IF NOT EXISTS \"members_$0\" PARTITION OF members "

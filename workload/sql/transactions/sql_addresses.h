@@ -30,6 +30,8 @@ struct SqlAddressesOptions {
   // Each region gets a partition. A placement with the region's name must exist.
   std::vector<std::string> regions = {};
   int writers = 3;
+  // If it is not 0, both keys have this number of buckets in each partition.
+  int buckets = 0;
   // How long one statement is tried before that counts as a failure of the cluster.
   runtime::Duration patience = std::chrono::seconds(60);
 };

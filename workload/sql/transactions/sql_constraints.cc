@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/sleep.h"
@@ -24,13 +25,14 @@ constexpr runtime::Duration kConstraintsPause = std::chrono::milliseconds(20);
 constexpr int64_t kPurses = 4;
 constexpr int64_t kPursesTotal = 400;
 
+// Each @ stands for the parameters of a key.
 constexpr const char* kConstrainedTables[] = {
     "CREATE TABLE IF NOT EXISTS purses (id int PRIMARY KEY, n int) WITH (split_at = '(3)')",
     "CREATE TABLE IF NOT EXISTS totals (n int CHECK (n = 400))",
     "CREATE TABLE IF NOT EXISTS counter (id int PRIMARY KEY, n int)",
-    "CREATE TABLE IF NOT EXISTS invoices (n int PRIMARY KEY)",
-    "CREATE TABLE IF NOT EXISTS parents (id int PRIMARY KEY, name int UNIQUE)",
-    "CREATE TABLE IF NOT EXISTS children (id int PRIMARY KEY, parent int REFERENCES parents)",
+    "CREATE TABLE IF NOT EXISTS invoices (n int PRIMARY KEY@)",
+    "CREATE TABLE IF NOT EXISTS parents (id int PRIMARY KEY@, name int UNIQUE@)",
+    "CREATE TABLE IF NOT EXISTS children (id int PRIMARY KEY@, parent int REFERENCES parents)",
     "INSERT INTO purses VALUES (1, 100), (2, 100), (3, 100), (4, 100) ON CONFLICT DO NOTHING",
     "INSERT INTO counter VALUES (1, 0) ON CONFLICT DO NOTHING"};
 
@@ -112,7 +114,10 @@ Task<absl::Status> AddUpPurses(SqlConnection* connection, std::vector<std::strin
 
 Task<absl::Status> SqlConstraints::Open() {
   PatientClient client(&connector_, options_.patience);
-  for (const char* const text : kConstrainedTables) {
+  const std::string with =
+      options_.buckets > 0 ? absl::StrCat(" WITH (buckets = ", options_.buckets, ")") : "";
+  for (const char* const pattern : kConstrainedTables) {
+    const std::string text = absl::StrReplaceAll(pattern, {{"@", with}});
     CO_RETURN_IF_ERROR((co_await client.Run(text)).status());
   }
   if (options_.levels != SqlLevels::kMixed) co_return absl::OkStatus();

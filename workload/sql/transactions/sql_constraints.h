@@ -26,6 +26,8 @@ namespace workload {
 struct SqlConstraintsOptions {
   int clients = 4;
   SqlLevels levels = SqlLevels::kSerializable;
+  // If it is not 0, the keys of invoices, parents and children have this number of buckets.
+  int buckets = 0;
   // How long Open() and Close() retry a statement.
   runtime::Duration patience = std::chrono::seconds(60);
 };
