@@ -8,7 +8,8 @@ add_floor(
           gateway/read_write/lock_keeper.cc gateway/read_write/locker.cc
           gateway/read_write/locking_reads.cc gateway/read_write/read_write.cc
           gateway/read_write/staging.cc gateway/read_write/timekeeper.cc
-          gateway/read_write/wait_policy.cc gateway/session_errors.cc gateway/shortcuts.cc
+          gateway/read_write/wait_policy.cc gateway/send_window.cc gateway/session_errors.cc
+          gateway/shortcuts.cc
           gateway/shortcuts/calm_tables.cc gateway/shortcuts/contended_keys.cc
           gateway/shortcuts/deferred_locks.cc gateway/shortcuts/fast_transaction.cc
           gateway/shortcuts/follow_commits.cc gateway/shortcuts/foreseen_locks.cc
@@ -28,7 +29,8 @@ add_floor(
           kernel/prepared_table.cc kernel/range_set.cc kernel/read_set.cc kernel/row_cache.cc
           kernel/stamp.cc kernel/transaction_id.cc leader/commit_calls.cc leader/coordinator.cc
           leader/coordinator_commit.cc leader/deadlock_detector.cc leader/leader_locks.cc
-          leader/local_reads.cc leader/locked_read.cc leader/merge_protocol.cc leader/outcome_log.cc
+          leader/local_reads.cc leader/locked_read.cc leader/memory_checks.cc
+          leader/merge_protocol.cc leader/outcome_log.cc
           leader/outcome_sender.cc leader/participant.cc leader/participant_at_once.cc
           leader/participant_keys.cc leader/participant_prepare.cc leader/participant_reclaim.cc
           leader/proposed_commits.cc leader/read_requests.cc leader/replica_reads.cc

@@ -69,7 +69,8 @@ class MemoryGauge {
   MemoryPressure pressure() const { return pressure_.load(std::memory_order_relaxed); }
   // How much one thread may allocate before it must read the gauge again.
   size_t bytes_between_readings() const;
-  // Measures, and returns the bytes in use. It may block briefly, so no shard loop may call it.
+  // Measures, and returns the bytes in use. It may block briefly while memory is tight, so a shard
+  // loop calls it only for large work.
   size_t Read();
 
   int waiting(MemoryPurpose purpose) const { return sums_[static_cast<size_t>(purpose)].waiting; }

@@ -8,6 +8,8 @@ Usage: crowd_test.py ISOCHRON [TEST...]
 
 import asyncio
 import collections
+import functools
+import itertools
 import resource
 import struct
 import sys
@@ -17,7 +19,7 @@ import unittest
 from pathlib import Path
 
 from crowd_kit import Client, Refused, memory_limit, message, resident_bytes
-from node_process import LIMIT as WAIT_MAX, Node, until
+from node_process import LIMIT as WAIT_MAX, Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
 LIMIT = 512 << 20
@@ -31,6 +33,9 @@ BIG = "x" * (2 << 20)
 
 
 class Crowd(unittest.IsolatedAsyncioTestCase):
+    GATEWAYS = 0  # Nodes without a limit. If there are any, they have all the sessions.
+    ERRORS = ("53000", "53200")
+
     def setUp(self):
         _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
@@ -38,18 +43,27 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
             prefix = self.enterContext(memory_limit(LIMIT))
         except OSError as refused:
             self.skipTest(f"this system gives the test no control group: {refused}")
-        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1,
-                         prefix=prefix)
-        self.addCleanup(self.node.end)
-        self.node.start()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = Node(ISOCHRON, folder, 1, prefix=prefix)
+        gateways = [Node(ISOCHRON, folder, 2 + i) for i in range(self.GATEWAYS)]
+        for node in [self.node, *gateways]:
+            self.addCleanup(node.end)
+        if gateways:
+            start_cluster([self.node, *gateways])
+        else:
+            self.node.start()
         self.node.prefix = []  # The clients are outside the limit.
+        self.ports = itertools.cycle(node.sql_port for node in gateways or [self.node])
         until("the node answers", self.node.answers)
         self.assertIn("sql_memory_mb=128", Path(self.node.log).read_text("utf-8"))
-        self.node.sql("CREATE TABLE t (id int PRIMARY KEY, v text);"
-                      "CREATE TABLE w (who int, id int, v text, PRIMARY KEY (who, id))")
+        self.create_tables()
         self.node.sql(f"INSERT INTO t SELECT i, {TEXT} FROM generate_series(1, {ROWS}) i")
         self.clients, self.peak = [], 0
         self.committed = {}  # The rows of w, by `who`.
+
+    def create_tables(self, options=""):
+        self.node.sql(f"CREATE TABLE t (id int PRIMARY KEY, v text) {options};"
+                      f"CREATE TABLE w (who int, id int, v text, PRIMARY KEY (who, id)) {options}")
 
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
@@ -78,7 +92,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
             await asyncio.sleep(0.005)
 
     async def connect(self, patience="30s"):
-        client = await Client.connect(self.node.sql_port, {"isochron.queue_timeout": patience})
+        client = await Client.connect(next(self.ports), {"isochron.queue_timeout": patience})
         self.clients.append(client)
         return client
 
@@ -114,7 +128,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
         states = dict(zip(clients, running.result()))
         passed = {who: clients[who] for who in clients if states[who] is None}
         print(f"{self.id()}: {len(passed)} of {len(clients)} passed, {dict(outcomes)}", flush=True)
-        self.assertLessEqual(set(states.values()), {None, "53000", "53200"})
+        self.assertLessEqual(set(states.values()), {None, *self.ERRORS})
         self.assertTrue(passed)
         return passed
 
@@ -284,6 +298,66 @@ class Others(Crowd):
                  self.sort_in_block, self.keep_value, self.send_text, self.send_values,
                  self.copy_in, self.never_read, self.lock_rows]
         await self.crowd(lambda client, who: kinds[who % len(kinds)](client, who))
+
+
+class Leader(Crowd):
+    """The node leads the tables, and the sessions are on two nodes that have memory to spare."""
+
+    GATEWAYS = 2
+    ERRORS = (*Crowd.ERRORS, "57P03")  # A leader may not answer in time.
+
+    def create_tables(self, options="WITH (leader_zone = 'zone1')"):
+        super().create_tables(options)
+        until("the node leads the tables", lambda: self.node.sql(
+            "SELECT DISTINCT leader FROM isochron.shards WHERE shard IN (SELECT unnest(shards)"
+            " FROM isochron.tables WHERE relid = ANY ('{t,w}'::regclass[]))") == ["1"], every=0.5)
+
+    async def open_wide_block(self, client, who, rows):
+        await client.ask(f"BEGIN; INSERT INTO w SELECT {who}, i, repeat(md5(i::text), 3000)"
+                         f" FROM generate_series(1, {rows}) i")
+
+    async def commit_at_once(self, sessions, rows):
+        async def commit(client, who):
+            await client.ask("COMMIT")
+            self.committed[who] = rows
+
+        opened = await self.all_pass(functools.partial(self.open_wide_block, rows=rows), sessions)
+        await self.each(opened, commit)
+
+    async def test_commits(self):
+        await self.commit_at_once(400, rows=24)  # Each is one request of 2.3 MB.
+
+    async def test_locks(self):
+        async def lock_rows(client, who):
+            await client.ask("BEGIN")
+            await client.ask("SELECT FROM w WHERE who = -1 AND id = ANY (ARRAY("
+                             f"SELECT generate_series({who}, 5000000, 1000))) FOR SHARE")
+            await client.ask("SELECT FROM t WHERE id = ANY (ARRAY("
+                             f"SELECT generate_series(-{who}, -5000000, -1000))) FOR SHARE")
+
+        # They come in turns, so that the leader's processors keep up.
+        turns = asyncio.Semaphore(4)
+
+        async def in_turn(client, who):
+            async with turns:
+                await lock_rows(client, who)
+
+        await self.crowd(in_turn, 200)
+
+    async def test_scans(self):
+        async def scan(client, _):
+            await client.ask("BEGIN; DECLARE c CURSOR FOR TABLE t")
+            await client.ask("MOVE 8000 c")
+
+        await self.crowd(scan)
+
+    async def test_wide_rows(self):
+        async def read(client, _):
+            await client.ask("BEGIN; SELECT 1")
+            await client.ask("SELECT length(v) FROM t WHERE id IN (1, 2) FOR SHARE")
+
+        self.node.sql("UPDATE t SET v = repeat(md5(id::text), 100000) WHERE id <= 2")
+        await self.crowd(read, 400)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/sleep.h"
 #include "txn/calls/program_page.h"
+#include "txn/shard/refusal.h"
 #include "txn/shard/shard_machine.h"
 
 namespace txn {
@@ -218,15 +219,14 @@ class RowReader {
 };
 
 // Takes the step on a helper. While memory is critical, the helpers must not pile up more rows
-// than the sessions take away. So the read is put off for a while, but it is never refused.
+// than the sessions take away. So the read is put off, and after a while its caller must ask again.
 runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
                                      std::shared_ptr<RowReader> reader) {
   constexpr runtime::Duration kPause = std::chrono::milliseconds(50);
   constexpr int kPauses = 20;
-  for (int pauses = 0;; ++pauses) {
-    const auto step = [reader, may_wait = pauses < kPauses]() -> std::optional<absl::Status> {
-      if (runtime::ReadMemoryPressure() == runtime::MemoryPressure::kCritical && may_wait)
-        return std::nullopt;
+  for (int pauses = 0; pauses < kPauses; ++pauses) {
+    const auto step = [reader]() -> std::optional<absl::Status> {
+      if (runtime::ReadMemoryPressure() == runtime::MemoryPressure::kCritical) return std::nullopt;
       return reader->Step(/*brief=*/false);
     };
     const std::optional<absl::Status> status =
@@ -234,6 +234,7 @@ runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
     if (status) co_return *status;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
   }
+  co_return Refuse(Refusal::Kind::kNotNow, "its node is out of memory");
 }
 
 }  // namespace

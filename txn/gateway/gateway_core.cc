@@ -9,6 +9,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "runtime/tasks/deadline.h"
+#include "runtime/tasks/done.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/tasks/tear_down.h"
 #include "txn/gateway/read_write/read_write.h"
@@ -130,6 +131,12 @@ Task<absl::StatusOr<proto::PrepareReply>> GatewayCore::Prepare(const PrepareCall
   };
   return caller_.CallWith<proto::PrepareReply>(call->group, send, deadline,
                                                GroupCaller::Repeat::kSafe);
+}
+
+Task<absl::Status> GatewayCore::AwaitWindow(GroupId group, size_t bytes, SendWindow::Share* share) {
+  // This node's own memory holds its sessions back.
+  if (LeadsHere(group)) return runtime::Done();
+  return window_.Take(caller_.LeaderOf(group).value_or(NodeId()), bytes, share);
 }
 
 Task<absl::StatusOr<Outcome>> GatewayCore::Conclude(TransactionId id, GroupId coordinator,

@@ -23,6 +23,7 @@
 #include "txn/calls/group_caller.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/send_window.h"
 #include "txn/gateway/shortcuts/calm_tables.h"
 #include "txn/gateway/shortcuts/contended_keys.h"
 #include "txn/gateway/snapshots/open_snapshots.h"
@@ -91,6 +92,9 @@ class GatewayCore {
                                                                    MonotonicTime deadline);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(const PrepareCall* call,
                                                                      MonotonicTime deadline);
+  // Waits until a write of this size may go to the group's leader. See SendWindow::Take().
+  runtime::Task<absl::Status> AwaitWindow(storage::GroupId group, size_t bytes,
+                                          SendWindow::Share* share);
   // Like Gateway: Conclude(), but errors are refusals. A non-empty `give_up` asks to abort a commit
   //              in progress, with that reason. `participants` may be prepared, and are notified of
   //              an abort.
@@ -135,6 +139,7 @@ class GatewayCore {
   const GatewayOptions options_;
   GroupCaller caller_;
   ReplicaCaller replicas_;
+  SendWindow window_;
   ContendedKeys contended_keys_;
   CalmTables calm_tables_{options_.calm};
   OpenSnapshots snapshots_;

@@ -9,6 +9,7 @@
 #include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
+#include "txn/leader/memory_checks.h"
 
 namespace txn {
 
@@ -98,11 +99,15 @@ Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
   std::vector<absl::StatusOr<ReplicaRows>> found = co_await std::move(reading);
   proto::ReadEachReply reply;
   for (absl::StatusOr<ReplicaRows>& rows : found) {
-    if (rows.ok()) {
-      *reply.add_reads() = EncodeReadReply(*std::move(rows), /*may_pack=*/false);
-    } else {
-      Encode(Translate(rows.status()), reply.add_reads()->mutable_refusal());
+    proto::ReadReply& one = *reply.add_reads();
+    absl::Status status = rows.status();
+    if (status.ok()) {
+      one = EncodeReadReply(*std::move(rows), /*may_pack=*/false);
+      status = CheckMemoryForReply(one);
     }
+    if (status.ok()) continue;
+    one = {};
+    Encode(Translate(status), one.mutable_refusal());
   }
   if (priority) SetBill(bill, reply.mutable_reads(0));
   co_return reply;

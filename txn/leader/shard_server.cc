@@ -1,6 +1,7 @@
 #include "txn/leader/shard_server.h"
 
 #include <algorithm>
+#include <concepts>
 #include <map>
 #include <utility>
 #include <vector>
@@ -23,6 +24,7 @@
 #include "txn/features.h"
 #include "txn/leader/local_reads.h"
 #include "txn/leader/locked_read.h"
+#include "txn/leader/memory_checks.h"
 #include "txn/leader/read_requests.h"
 #include "txn/leader/replica_reads.h"
 #include "txn/leader/shard.h"
@@ -40,6 +42,11 @@ constexpr runtime::Duration kLookEvery = LocalReads::kEvery;
 constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
 // Freeing this number of entries of the row cache takes about a millisecond.
 constexpr size_t kFreedPerLook = 10'000;
+
+template <typename Request>
+concept IsWrite =
+    std::same_as<Request, proto::CommitRequest> || std::same_as<Request, proto::PrepareRequest> ||
+    std::same_as<Request, proto::StageRequest>;
 
 // A read waits for a commit that it finds, so the outcome is then logged without delay.
 UnderWay FindUnderWay(Participant* participant, const KeyRange& range) {
@@ -266,11 +273,14 @@ template <typename Request, typename Reply, typename Answer>
 Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer, Request request) {
   absl::StatusOr<Here> here = core->Find(request.group());
   absl::Status error = here.status();
-  if (here.ok()) {
+  if (IsWrite<Request> && here.ok()) error = CheckMemoryForRequest(request);
+  if (error.ok()) {
     [[maybe_unused]] bool may_shelve = false;
     if constexpr (HasCells<Reply>) may_shelve = request.may_shelve();
     absl::StatusOr<Reply> reply = co_await answer(here->shard, here->group, std::move(request));
     if constexpr (HasCells<Reply>) {
+      if (reply.ok()) error = CheckMemoryForReply(*reply);
+      if (!error.ok()) reply = error;
       if (reply.ok() && may_shelve) {
         const auto ticket = core->shelf_.Shelve(reply->mutable_cells(), &core->world_.random());
         reply->set_shelf(ticket.value_or(0));
@@ -299,6 +309,8 @@ namespace {
 Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> shard, GroupPtr group,
                                                       proto::AccessRequest request) {
   CO_ASSIGN_OR_RETURN(LockedRead read, wire::Decode(&request));
+  CO_RETURN_IF_ERROR(
+      CheckMemoryForLocks(shard->participant().lock_table(), read.attempt, read.locks.size()));
   const std::optional<runtime::Timestamp> pin = read.pin;
   CO_ASSIGN_OR_RETURN(LockedRows rows,
                       co_await shard->participant().Access(group, std::move(read)));
@@ -327,6 +339,8 @@ Task<absl::StatusOr<proto::ReportReply>> AnswerReport(std::shared_ptr<Shard> sha
 Task<absl::StatusOr<proto::ReclaimReply>> AnswerReclaim(std::shared_ptr<Shard> shard,
                                                         GroupPtr group,
                                                         proto::ReclaimRequest request) {
+  CO_RETURN_IF_ERROR(CheckMemoryForLocks(shard->participant().lock_table(), AttemptOf(request),
+                                         static_cast<size_t>(request.locks_size())));
   co_return co_await shard->participant().Reclaim(std::move(group), std::move(request));
 }
 

@@ -43,11 +43,15 @@ Task<absl::StatusOr<Timestamp>> Committer::Commit() {
     // 1. Lock the writes. A prepared transaction must not wait for a lock (TX-2PC).
     CO_RETURN_IF_ERROR(co_await LockForCommit(&commit));
     CO_RETURN_IF_ERROR(co_await state_.hooks.ExtendForCommit(&commit));
+    SendWindow::Share share;
+    if (state_.writes.buffer().bytes() >= SendWindow::kLargeBytesMin)
+      CO_RETURN_IF_ERROR(co_await AwaitWindow(&commit, &share));
     // 2. Each group that was read promises to keep the locks (TX-READ-GUARD).
     // 3. Each group that is written prepares.
     // 4. The coordinator decides, and chooses the timestamp (TX-COMMIT-TS).
     // 5. It waits until that has passed, and only then answers (TX-COMMIT-WAIT).
     absl::StatusOr<Timestamp> outcome = co_await PrepareAndDecide(&commit);
+    share.Release();
     // A single group does all five steps in one request, and may turn it back at the first.
     if (!WasTurnedBack(commit, outcome.status())) {
       co_return co_await FinishCommit(&commit.plan, std::move(outcome));
@@ -150,13 +154,17 @@ Task<absl::Status> Committer::LockForCommit(PendingCommit* commit) {
   if (first.has_succeeded() && (in_one_request || commit->plan.empty())) co_return absl::OkStatus();
   const MonotonicTime before = state_.active_at;
   CO_RETURN_IF_ERROR(co_await LockPlan(&commit->plan, std::move(first), commit->deadline));
-  if (!locker_.waits().patient() || state_.active_at == before ||
+  co_return state_.active_at == before ? absl::OkStatus() : CheckDeadlineAfterWait();
+}
+
+absl::Status Committer::CheckDeadlineAfterWait() {
+  if (!locker_.waits().patient() ||
       state_.core.NowLatest().value_or(Timestamp::Min()) <= commit_by_) {
-    co_return absl::OkStatus();
+    return absl::OkStatus();
   }
   // A commit request would fail, and give up the locks that took so long to get.
   failure_ = Failure::kWaitedPastDeadline;
-  co_return absl::AbortedError("the transaction missed its commit deadline");
+  return absl::AbortedError("the transaction missed its commit deadline");
 }
 
 Task<absl::Status> Committer::LockPlan(CommitPlan* plan, Task<absl::Status> first,
@@ -183,6 +191,27 @@ Task<absl::Status> Committer::LockPlan(CommitPlan* plan, Task<absl::Status> firs
 }
 
 // --- Preparing and deciding ---
+
+Task<absl::Status> Committer::AwaitWindow(PendingCommit* commit, SendWindow::Share* share) {
+  std::pair<size_t, GroupId> largest;
+  size_t all = 0;
+  for (const auto& [group, writes] : commit->plan) {
+    if (state_.core.caller().LeadsHere(group)) continue;
+    size_t bytes = 0;
+    for (const Write& write : writes)
+      bytes += write.key.size() + (write.value ? write.value->size() : 0);
+    largest = std::max(largest, {bytes, group});
+    all += bytes;
+  }
+  const MonotonicTime begin = GatewayCore::Now();
+  const absl::Status waited = co_await state_.core.AwaitWindow(largest.second, all, share);
+  if (!waited.ok()) co_return state_.Fail(waited);
+  commit->deadline = commit->deadline + (GatewayCore::Now() - begin);
+  CO_RETURN_IF_ERROR(state_.CheckOpen());
+  co_return GatewayCore::Now() - begin < state_.core.options().confirm_after
+      ? absl::OkStatus()
+      : CheckDeadlineAfterWait();
+}
 
 Task<absl::StatusOr<Timestamp>> Committer::PrepareAndDecide(PendingCommit* commit) {
   state_.BeginCommit();

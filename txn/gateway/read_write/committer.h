@@ -15,6 +15,7 @@
 #include "runtime/tasks/task.h"
 #include "txn/gateway/read_write/attempt_state.h"
 #include "txn/gateway/read_write/locker.h"
+#include "txn/gateway/send_window.h"
 #include "txn/leader/commit_calls.h"
 
 namespace txn {
@@ -61,6 +62,10 @@ class Committer {
   // Runs `first`, takes the locks that the writes lack, and updates the plan if keys have moved.
   runtime::Task<absl::Status> LockPlan(CommitPlan* plan, runtime::Task<absl::Status> first,
                                        MonotonicTime deadline);
+  absl::Status CheckDeadlineAfterWait();
+  // Waits for room at the leader that gets most of the writes. One share stands for all requests,
+  // because a coordinator must not wait for a prepare that queues.
+  runtime::Task<absl::Status> AwaitWindow(PendingCommit* commit, SendWindow::Share* share);
   // Whether a local commit has not begun, and can be requested again after TakeBack().
   bool WasTurnedBack(const PendingCommit& commit, const absl::Status& error) const;
   runtime::Task<absl::Status> TakeBack(PendingCommit* commit, absl::Status error);

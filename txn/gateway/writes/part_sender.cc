@@ -241,6 +241,8 @@ Task<absl::Status> PartSender::Send(Wave wave) {
 }
 
 Task<absl::Status> PartSender::SendPart(std::shared_ptr<Part> part) {
+  SendWindow::Share share;
+  CO_RETURN_IF_ERROR(co_await core_.AwaitWindow(part->group, part->rows.records.size(), &share));
   proto::StageRequest request;
   wire::Encode(id_, request.mutable_stage()->mutable_id());
   request.mutable_stage()->set_number(part->number);
