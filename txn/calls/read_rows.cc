@@ -1,10 +1,12 @@
 #include "txn/calls/read_rows.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <iterator>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
@@ -218,12 +220,32 @@ class RowReader {
   bool long_scan_ = false;
 };
 
+// Like the gauge, it serves the whole process.
+constinit std::atomic<size_t> reads_at_helpers = 0;
+
+// The gauge cannot see the pages that the queued reads are going to make.
+bool HasMemoryForAnotherRead() {
+  constexpr size_t kAlwaysFit = 64;
+  constexpr size_t kBytesOfEach = 1 << 20;
+  runtime::MemoryGauge* const gauge = runtime::MemoryGauge::Current();
+  const size_t reads = reads_at_helpers;
+  return reads < kAlwaysFit || gauge == nullptr ||
+         gauge->Read() + (reads * kBytesOfEach) < gauge->marks().exhausted;
+}
+
+absl::Status NoMemoryToRead() {
+  return Refuse(Refusal::Kind::kNotNow, "its node is out of memory");
+}
+
 // Takes the step on a helper. While memory is critical, the helpers must not pile up more rows
 // than the sessions take away. So the read is put off, and after a while its caller must ask again.
 runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
                                      std::shared_ptr<RowReader> reader) {
   constexpr runtime::Duration kPause = std::chrono::milliseconds(50);
   constexpr int kPauses = 20;
+  if (!HasMemoryForAnotherRead()) co_return NoMemoryToRead();
+  ++reads_at_helpers;
+  const absl::Cleanup leave = [] { --reads_at_helpers; };
   for (int pauses = 0; pauses < kPauses; ++pauses) {
     const auto step = [reader]() -> std::optional<absl::Status> {
       if (runtime::ReadMemoryPressure() == runtime::MemoryPressure::kCritical) return std::nullopt;
@@ -234,7 +256,7 @@ runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
     if (status) co_return *status;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
   }
-  co_return Refuse(Refusal::Kind::kNotNow, "its node is out of memory");
+  co_return NoMemoryToRead();
 }
 
 }  // namespace

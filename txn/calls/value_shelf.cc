@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/admission/memory_gauge.h"
 #include "runtime/base/threshold.h"
 #include "runtime/tasks/executor.h"
 #include "txn/calls/calls.h"
@@ -24,7 +25,7 @@ absl::StatusOr<uint64_t> ValueShelf::Shelve(Cells* cells, runtime::Random* rando
   if (bytes <= kWholeReplyBytesMax) return 0;
   size_t taken = 0;
   for (const auto& [ticket, other] : shelved_) taken += other.bytes;
-  if (taken > kShelfBytesMax) {
+  if (taken > kShelfBytesMax || (taken > 0 && runtime::IsMemoryTight())) {
     return Refuse(Refusal::Kind::kNotNow, "too many large values are being read");
   }
   const uint64_t ticket = random->Next() | 1;
