@@ -13,6 +13,8 @@ namespace {
 
 // If a tick comes later than this, the process has stood still.
 constexpr Duration kTickGapMax = std::chrono::milliseconds(100);
+// A crowd shrinks only if the node admits fewer transactions than it can finish.
+constexpr Duration kStallInCrowd = std::chrono::milliseconds(100);
 // One long run may be an accident, such as a cold cache.
 constexpr int kLongRunsOfReport = 2;
 constexpr size_t kEstimatesMax = 1024;
@@ -81,7 +83,8 @@ void Gate::Fire() {
   queue_time_ = queue_time_ + std::min(now - std::exchange(ticked_at_, now), kTickGapMax);
   ByPriority<bool> has_room;
   for (const Priority priority : kPriorities) has_room[priority] = throttle_.HasRoom(priority);
-  const AdmissionQueue::Decisions decisions = queue_.Tick(has_room, queue_time_);
+  const AdmissionQueue::Decisions decisions =
+      queue_.Tick(has_room, queue_time_, throttle_.IsCrowded() ? kStallInCrowd : Duration(0));
   for (const AdmissionQueue::Ticket ticket : decisions.admitted) {
     Place& place = *places_.at(ticket);
     place.admitted = true;

@@ -2,8 +2,8 @@
 //
 //   if (!gate.IsOpenTo(priority)) CO_RETURN_IF_ERROR(co_await gate.Wait(request));
 //
-// A transaction that has passed holds nothing here, so it cannot keep others out by waiting. Only
-// its work in the throttle's backlog closes the gate. AdmissionQueue has the rules of the queue.
+// A transaction that has passed holds nothing here, so it cannot keep others out by waiting. The
+// throttle closes the gate only while the node is busy. AdmissionQueue has the rules of the queue.
 //
 // Estimates:   the gate remembers the kinds of statements that have lately been reports.
 // Owner:       the sessions of a loop. It must outlive the waits, and `throttle` must outlive it.

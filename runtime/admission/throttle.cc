@@ -33,7 +33,15 @@ void Throttle::InBacklog::Count(int change) {
   (is_long_ ? throttle_.long_backlog_ : throttle_.backlog_)[priority_] += change;
 }
 
-bool Throttle::HasRoom(Priority priority) const {
+bool Throttle::IsCrowded() {
+  const int waits = lock_waits_.load(std::memory_order_relaxed);
+  return waits >= kLockWaitsPerCore * cores_ &&
+         waits + newcomers_.load(std::memory_order_relaxed) >= kCrowdPerCore * cores_ &&
+         IsSaturated();
+}
+
+bool Throttle::HasRoom(Priority priority) {
+  if (IsCrowded()) return false;
   int backlog = 0;
   int long_backlog = 0;
   for (const Priority other : kPriorities) {

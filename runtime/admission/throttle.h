@@ -3,6 +3,10 @@
 // The *backlog* is the number of accounts that compute beside a loop, have work for a helper
 // thread, or rest. Work that waits for a lock, a client or another node is not in it.
 //
+// Transactions that wait for locks make each other dearer: their requests are repeated, searched
+// for deadlocks and kept alive, and their data leaves the processor's caches. So a node has no room
+// either while it is *crowded*: many wait, and its processors are saturated.
+//
 // This class asks for no rests, which suits the simulator, where computing takes no time. A real
 // node's throttle gets them from Shares.
 //
@@ -32,6 +36,29 @@ class Throttle {
   // Work that has used this much processor time may not end soon, so waiting for it is useless.
   // Such work never fills the last place of each core.
   static constexpr Duration kLongWorkMin = std::chrono::milliseconds(250);
+  // A saturated node is crowded if each core has this many lock waits, and this many lock waits and
+  // newcomers together.
+  static constexpr int kLockWaitsPerCore = 2;
+  static constexpr int kCrowdPerCore = 32;
+
+  // Counts a member of the crowd while it lives.
+  class InCrowd {
+   public:
+    enum class As : uint8_t {
+      kLockWait,  // A lock request of this node's clients.
+      kNewcomer,  // A transaction that has just left the queue. Its waits would show too late.
+    };
+    InCrowd(Throttle* throttle, As as)
+        : count_(as == As::kLockWait ? throttle->lock_waits_ : throttle->newcomers_) {
+      ++count_;
+    }
+    ~InCrowd() { --count_; }
+    InCrowd(const InCrowd&) = delete;
+    InCrowd& operator=(const InCrowd&) = delete;
+
+   private:
+    std::atomic<int>& count_;
+  };
 
   // Keeps an account in the backlog while it lives. Parts of the same work count once.
   class InBacklog {
@@ -61,7 +88,8 @@ class Throttle {
   Throttle(const Throttle&) = delete;
   Throttle& operator=(const Throttle&) = delete;
 
-  bool HasRoom(Priority priority) const;
+  bool HasRoom(Priority priority);
+  bool IsCrowded();
 
   // Counts short statements, reads or commits. The lower classes give way only to these.
   void NoteShortWork(uint64_t count) { short_work_.fetch_add(count, std::memory_order_relaxed); }
@@ -80,6 +108,8 @@ class Throttle {
   Task<absl::Status> RestUntil(Account* account, MonotonicTime end);
 
  protected:
+  // Whether the node has just now used nearly all the processor time that it can get.
+  virtual bool IsSaturated() { return false; }
   uint64_t TakeShortWork() { return short_work_.exchange(0, std::memory_order_relaxed); }
 
  private:
@@ -87,6 +117,8 @@ class Throttle {
   ByPriority<std::atomic<int>> backlog_;  // Without long work.
   std::atomic<uint64_t> short_work_ = 0;
   ByPriority<std::atomic<int>> long_backlog_;
+  std::atomic<int> lock_waits_ = 0;
+  std::atomic<int> newcomers_ = 0;
 };
 
 inline Throttle& ThrottleOf(Blocking* blocking) { return blocking->throttle(); }

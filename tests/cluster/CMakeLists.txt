@@ -63,8 +63,11 @@ if(NOT ISOCHRON_SANITIZE)
   add_cluster_test(crowd_of_writers crowd_test.py Writers)
   add_cluster_test(crowd_of_readers crowd_test.py Readers)
   add_cluster_test(crowd_of_others crowd_test.py Others)
+  add_cluster_test(crowd_at_a_leader crowd_test.py Leader)
+  add_cluster_test(lock_crowd lock_crowd_test.py)
   set_property(TEST cluster.some_sessions cluster.crowd_of_writers cluster.crowd_of_readers
-                    cluster.crowd_of_others APPEND PROPERTY LABELS long)
+                    cluster.crowd_of_others cluster.crowd_at_a_leader cluster.lock_crowd
+               APPEND PROPERTY LABELS long)
 endif()
 add_cluster_test(spill spill_test.py)
 add_cluster_test(load_fold_scan load_fold_scan_test.py)

@@ -1,11 +1,11 @@
-"""A node under a limit on memory that the kernel enforces, and cheap clients."""
+"""A node under a limit on memory or processor time that the kernel enforces, and cheap clients."""
 
 import asyncio
 import contextlib
 import os
 import struct
 from pathlib import Path
-from typing import Iterator
+from typing import ContextManager, Iterator
 
 CGROUPS = Path("/sys/fs/cgroup")
 
@@ -67,21 +67,36 @@ class Client:
         self._writer.transport.abort()
 
 
-@contextlib.contextmanager
-def memory_limit(limit: int) -> Iterator[list[str]]:
+def memory_limit(limit: int) -> ContextManager[list[str]]:
     """Yields a prefix for commands that limits their memory. Raises OSError if it cannot."""
-    divided = CGROUPS / "memory"  # cgroups v1 has a directory for each controller.
-    if divided.is_dir():
-        parent, files = divided, {"memory.limit_in_bytes": limit}
-        swap = {"memory.memsw.limit_in_bytes": limit}
-    else:
-        parent, files, swap = CGROUPS, {"memory.max": limit}, {"memory.swap.max": 0}
+    if (CGROUPS / "memory").is_dir():
+        return _group("memory", {"memory.limit_in_bytes": limit},
+                      {"memory.memsw.limit_in_bytes": limit})
+    return _group("memory", {"memory.max": limit}, {"memory.swap.max": 0})
+
+
+def processor_limit(cores: float) -> ContextManager[list[str]]:
+    """Like memory_limit(), for a quota of processor time."""
+    period = 10_000  # Microseconds.
+    quota = int(cores * period)
+    if (CGROUPS / "cpu").is_dir():
+        return _group("cpu", {"cpu.cfs_period_us": period, "cpu.cfs_quota_us": quota}, {})
+    return _group("cpu", {"cpu.max": f"{quota} {period}"}, {})
+
+
+@contextlib.contextmanager
+def _group(
+    controller: str, files: dict[str, int | str], optional: dict[str, int | str]
+) -> Iterator[list[str]]:
+    parent = CGROUPS / controller  # cgroups v1 has a directory for each controller.
+    if not parent.is_dir():
+        parent = CGROUPS
         with open(parent / "cgroup.subtree_control", "r+", encoding="ascii") as controllers:
-            controllers.write("+memory")
+            controllers.write(f"+{controller}")
     group = parent / f"isochron-test-{os.getpid()}"
     group.mkdir()
     try:
-        for name, value in (files | swap).items():
+        for name, value in (files | optional).items():
             if name in files or (group / name).exists():
                 (group / name).write_text(str(value), "ascii")
         yield ["sh", "-c", 'echo $$ > "$0" && exec "$@"', str(group / "cgroup.procs")]

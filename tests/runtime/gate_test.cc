@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "runtime/admission/kernel/saturation.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/event.h"
@@ -270,6 +271,60 @@ TEST(Throttle, LongWorkLeavesAPlaceForEachCore) {
   backlog.clear();
   while (throttle.HasRoom(Priority::kReport)) start();
   EXPECT_EQ(backlog.size(), 8U);
+}
+
+TEST(Throttle, LockWaitsTakeRoomOnlyWhileTheProcessorsAreSaturated) {
+  struct : Throttle {
+    bool IsSaturated() override {
+      ++readings;
+      return saturated;
+    }
+    bool saturated = true;
+    int readings = 0;
+  } throttle;
+  using As = Throttle::InCrowd::As;
+  std::deque<Throttle::InCrowd> crowd;
+  const auto fill = [&](As as) {
+    size_t added = 0;
+    for (; throttle.HasRoom(Priority::kShort) && added < 1000; ++added)
+      crowd.emplace_back(&throttle, as);
+    return added;
+  };
+  EXPECT_EQ(fill(As::kLockWait), 2U * Throttle::kCrowdPerCore);
+  EXPECT_EQ(throttle.readings, 1) << "few waits must cost no reading of a clock";
+  throttle.saturated = false;
+  EXPECT_TRUE(throttle.HasRoom(Priority::kShort));
+  throttle.saturated = true;
+  for (int i = 0; i < 10; ++i) crowd.pop_back();
+  EXPECT_EQ(fill(As::kNewcomer), 10U);
+  crowd.clear();
+  EXPECT_EQ(fill(As::kNewcomer), 1000U) << "without lock waits there is no crowd";
+  EXPECT_EQ(fill(As::kLockWait), 2U * Throttle::kLockWaitsPerCore);
+}
+
+// A quota lets a node run at full speed for a part of each period.
+TEST(Saturation, FollowsTheUseOfCoresAndOfQuotas) {
+  for (const double cores : {0.125, 1.0, 16.0}) {
+    Saturation saturation;
+    MonotonicTime now;
+    Duration used{};
+    // Returns in how many of the periods the node was saturated.
+    const auto run = [&](int periods, double part) {
+      int saturated = 0;
+      for (int i = 0; i < periods; ++i) {
+        now = now + 10ms;
+        used += std::chrono::duration_cast<Duration>(part * cores * 10ms);
+        saturation.Read(cores, used, now);
+        saturated += saturation.is_saturated() ? 1 : 0;
+      }
+      return saturated;
+    };
+    EXPECT_EQ(run(100, 0.9), 0);
+    EXPECT_EQ(run(1000, 1), 1000);
+    EXPECT_EQ(run(1, 0.5), 1);
+    EXPECT_EQ(run(1000, 1), 1000);
+    EXPECT_LE(run(100, 0), Saturation::kMemory / 10ms);
+  }
 }
 
 }  // namespace

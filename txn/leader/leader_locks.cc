@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/base/check.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/deadline.h"
@@ -31,6 +32,9 @@ constexpr Duration kLookPauseForEachWaiter = std::chrono::microseconds(500);
 constexpr Duration kCommitWaitTrusted = std::chrono::milliseconds(50);
 // How long a request keeps its place between two tries.
 constexpr Duration kNextTryWithin = std::chrono::seconds(2);
+// A later try does not count in the throttle, because the holder may be idle. Keeping new
+// transactions out would then not end the wait (ADMIT-QUEUE).
+constexpr Duration kFreshWaitMax = std::chrono::milliseconds(500);
 
 Task<absl::Status> WaitFor(runtime::Event* event) { co_return co_await event->Wait(); }
 
@@ -78,11 +82,12 @@ struct LeaderLocks::Waiting final : runtime::Timer, std::enable_shared_from_this
 };
 
 LeaderLocks::LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPrinter print_keys,
-                         StillWaits still_waits)
+                         StillWaits still_waits, runtime::World* world)
     : group_(group),
       options_(options),
       print_keys_(std::move(print_keys)),
-      still_waits_(std::move(still_waits)) {}
+      still_waits_(std::move(still_waits)),
+      world_(world) {}
 
 void LeaderLocks::Begin(Ballot ballot,
                         const std::map<TransactionId, PreparedTable::Entry>& prepared) {
@@ -129,6 +134,10 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
   waiting->terms = std::move(terms);
   waiting->kept_until = MonotonicTime::Min();
   ++waiting->tries;
+  std::optional<runtime::Throttle::InCrowd> counted;
+  if (world_ != nullptr && id.gateway == world_->node() && Now() - waiting->since < kFreshWaitMax)
+    counted.emplace(&runtime::ThrottleOf(&world_->blocking()),
+                    runtime::Throttle::InCrowd::As::kLockWait);
   const absl::Status waited = co_await runtime::WithTimeout(wait_max, WaitFor(&waiting->ended));
   --waiting->tries;
   if (waiting->end == Waiting::End::kBallotOver || ballot_ != ballot) co_return BallotOver();

@@ -26,6 +26,7 @@
 #include "runtime/base/check.h"
 #include "runtime/base/time.h"
 #include "runtime/tasks/task.h"
+#include "runtime/world/world.h"
 #include "storage/ids.h"
 #include "txn/kernel/lock_table.h"
 #include "txn/kernel/prepared_table.h"
@@ -38,8 +39,9 @@ class LeaderLocks {
   // Called at growing intervals for as long as a request waits, first after a millisecond.
   using StillWaits = std::function<void(const TransactionId&, RequestId)>;
 
+  // With a `world`, the waits of its own clients count in its throttle.
   LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPrinter print_keys,
-              StillWaits still_waits = {});
+              StillWaits still_waits = {}, runtime::World* world = nullptr);
 
   // --- The ballot ---
 
@@ -125,6 +127,7 @@ class LeaderLocks {
   const LockTableOptions options_;
   const KeyPrinter print_keys_;
   const StillWaits still_waits_;
+  runtime::World* const world_;
   std::optional<paxos::Ballot> ballot_;
   std::optional<LockTable> table_;  // Invariant: present exactly when ballot_ is.
   std::map<RequestId, std::shared_ptr<Waiting>> waiting_;  // Invariant: those in the table.

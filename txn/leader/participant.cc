@@ -51,8 +51,10 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
       scope_(*scope),
       checks_epoch_(!context->world.experiments().Without("TX-EPOCH")),
       closes_keys_(!context->world.experiments().Without("SH-SPLIT")),
-      locks_(group, TableOptions(*context), context->options.participant.print_keys,
-             [this](const TransactionId& id, RequestId request) { deadlocks_.Start(id, request); }),
+      locks_(
+          group, TableOptions(*context), context->options.participant.print_keys,
+          [this](const TransactionId& id, RequestId request) { deadlocks_.Start(id, request); },
+          &context->world),
       deadlocks_(context, group, &locks_, scope,
                  [this](const TransactionId& id) { return HeirsOf(id); }),
       outcomes_(context, scope, std::bind_front(&Participant::OutcomeProposed, this)) {}

@@ -48,8 +48,8 @@ void AdmissionQueue::Remove(Ticket ticket) {
   if (flow->second.tickets.empty()) flows.erase(flow);
 }
 
-AdmissionQueue::Decisions AdmissionQueue::Tick(const ByPriority<bool>& has_room,
-                                               MonotonicTime now) {
+AdmissionQueue::Decisions AdmissionQueue::Tick(const ByPriority<bool>& has_room, MonotonicTime now,
+                                               Duration stall_min) {
   Decisions decisions;
   bool higher_waits = false;
   for (const Priority priority : kPriorities) {
@@ -57,7 +57,8 @@ AdmissionQueue::Decisions AdmissionQueue::Tick(const ByPriority<bool>& has_room,
     if (lane.flows.empty()) continue;
     const bool goes_on = has_room[priority] && !higher_waits;
     lane.per_tick = goes_on ? lane.per_tick + 1 : lane.per_tick / 2;
-    const int64_t overdue = now - lane.stalled_since >= kStallMax[priority] ? 1 : 0;
+    const Duration stall_max = std::max(kStallMax[priority], stall_min);
+    const int64_t overdue = now - lane.stalled_since >= stall_max ? 1 : 0;
     for (int64_t left = goes_on ? lane.per_tick : overdue; left > 0 && !lane.flows.empty(); --left)
       decisions.admitted.push_back(AdmitNext(&lane, now));
     higher_waits = higher_waits || !lane.flows.empty();

@@ -52,8 +52,8 @@ class AdmissionQueue {
   std::optional<Ticket> Add(Request request, MonotonicTime now);
   // Does nothing if the ticket has left the queue.
   void Remove(Ticket ticket);
-  // Call it after each kTickEvery while the queue has entries.
-  Decisions Tick(const ByPriority<bool>& has_room, MonotonicTime now);
+  // Call it after each kTickEvery while the queue has entries. `stall_min` lengthens kStallMax.
+  Decisions Tick(const ByPriority<bool>& has_room, MonotonicTime now, Duration stall_min = {});
 
  private:
   struct Entry {

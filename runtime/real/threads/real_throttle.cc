@@ -64,15 +64,26 @@ runtime::ProcessorTime RealThrottle::ReadProcessorTime() {
   return Measure();
 }
 
+bool RealThrottle::IsSaturated() {
+  const MutexLock lock(&mutex_);
+  const runtime::MonotonicTime now(ReadClock(CLOCK_MONOTONIC).count());
+  if (saturation_.WantsReading(now))
+    saturation_.Read(UsableCores(), ReadClock(CLOCK_PROCESS_CPUTIME_ID), now);
+  return saturation_.is_saturated();
+}
+
 runtime::ProcessorTime RealThrottle::Measure() {
+  return {
+      .cores = UsableCores(), .used = ReadClock(CLOCK_PROCESS_CPUTIME_ID), .idle = ReadIdleTime()};
+}
+
+double RealThrottle::UsableCores() {
   // The quota of a running container can be changed.
   if (const runtime::Duration now = ReadClock(CLOCK_MONOTONIC); now >= quota_expires_) {
     quota_expires_ = now + std::chrono::seconds(10);
     millicores_ = ReadContainerLimits().millicores.value_or(UINT64_MAX);
   }
-  return {.cores = std::min<double>(CoreCount(), static_cast<double>(millicores_) / 1000),
-          .used = ReadClock(CLOCK_PROCESS_CPUTIME_ID),
-          .idle = ReadIdleTime()};
+  return std::min<double>(CoreCount(), static_cast<double>(millicores_) / 1000);
 }
 
 }  // namespace real

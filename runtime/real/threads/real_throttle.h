@@ -12,6 +12,7 @@
 #include <cstdint>
 
 #include "absl/base/thread_annotations.h"
+#include "runtime/admission/kernel/saturation.h"
 #include "runtime/admission/kernel/shares.h"
 #include "runtime/admission/throttle.h"
 #include "runtime/metrics/metrics.h"
@@ -35,12 +36,15 @@ class RealThrottle final : public runtime::Throttle {
   runtime::ProcessorTime ReadProcessorTime();
 
  private:
+  bool IsSaturated() override;
   runtime::ProcessorTime Measure() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  double UsableCores() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Mutex mutex_;
   uint64_t millicores_ ABSL_GUARDED_BY(mutex_) = 0;            // The CPU quota, as last read.
   runtime::Duration quota_expires_ ABSL_GUARDED_BY(mutex_){};  // On the monotonic clock.
   runtime::Shares shares_ ABSL_GUARDED_BY(mutex_);
+  runtime::Saturation saturation_ ABSL_GUARDED_BY(mutex_);
   runtime::ByPriority<runtime::Counter*> worked_;
   runtime::ByPriority<runtime::Counter*> rested_;
 };

@@ -24,6 +24,8 @@ namespace {
 constexpr runtime::Duration kUnmeasuredWork = std::chrono::microseconds(100);
 // A transaction must commit within an hour, so COPY stops resting well before that.
 constexpr runtime::Duration kCopyRestsFor = std::chrono::minutes(15);
+// A transaction that lasts longer may be waiting for its client.
+constexpr runtime::Duration kNewcomerFor = std::chrono::seconds(1);
 
 template <typename... Kinds>
 bool IsStatementOf(const syntax::Statement& statement) {
@@ -118,12 +120,18 @@ Task<absl::Status> SessionAccount::RestAndQueue() {
   const absl::Status admitted = co_await gate_.Wait(std::move(request));
   // A block that rolls back to a savepoint must queue again.
   is_admitted_ = admitted.ok();
+  if (is_admitted_) {
+    newcomer_.Leave();
+    newcomer_.counted.emplace(&gate_.throttle(), runtime::Throttle::InCrowd::As::kNewcomer);
+    runtime::Executor::Current().StartTimer(newcomer_, runtime::Now() + kNewcomerFor);
+  }
   co_return absl::IsResourceExhausted(admitted) ? NodeOverloaded() : admitted;
 }
 
 void SessionAccount::Close(bool succeeded) {
   memory_.Close(succeeded);
   is_lone_copy_ = false;
+  if (newcomer_.counted && !SessionHoldsLocks()) newcomer_.Leave();
   const std::optional<int64_t> kind = std::exchange(kind_, std::nullopt);
   if (!kind) return;
   // A statement that has failed early says nothing about its kind.

@@ -55,6 +55,16 @@ class SessionAccount final : public runtime::MemoryUser {
   void NoteAllocated(size_t bytes) override { memory_.NoteAllocated(bytes); }
 
  private:
+  // Counts a transaction that has queued in the node's crowd, until it ends or the timer fires.
+  struct Newcomer final : runtime::Timer {
+    void Fire() override { counted.reset(); }
+    void Leave() {
+      Stop();
+      counted.reset();
+    }
+    std::optional<runtime::Throttle::InCrowd> counted;
+  };
+
   bool SessionHoldsLocks() const;
   runtime::Task<absl::Status> PassGate(const ParsedStatement* statement);
   runtime::Task<absl::Status> AdmitAfter(runtime::Task<absl::Status> passing,
@@ -65,6 +75,7 @@ class SessionAccount final : public runtime::MemoryUser {
   NodeShared::LoopPart& loop_part_;
   runtime::Gate& gate_;
   SessionMemory memory_{&session_};
+  Newcomer newcomer_;
   runtime::Priority given_ = runtime::Priority::kShort;  // By the setting or the job.
   bool serves_job_ = false;
   bool is_admitted_ = false;  // The transaction has passed the gate.
