@@ -31,6 +31,7 @@ constexpr runtime::Duration kScaleInterval = std::chrono::seconds(5);
 struct StepRate {
   size_t nodes;
   double rate;
+  double cpu;       // The used share of all budgets.
   int64_t leading;  // The nodes that lead a shard of the bank.
 };
 
@@ -41,18 +42,22 @@ std::vector<StepRate> RatesOfSteps(const std::vector<GrowthInterval>& intervals)
   for (const auto& [nodes, all] : by_nodes) {
     const GrowthInterval& last = *all.back();
     const GrowthInterval& before = *all[all.size() - std::min<size_t>(all.size(), 2)];
-    steps.push_back({nodes, (last.rate + before.rate) / 2,
+    steps.push_back({nodes, (last.rate + before.rate) / 2, (last.cpu + before.cpu) / 2,
                      std::ranges::count_if(last.leaders, [](int led) { return led > 0; })});
   }
   return steps;
 }
 
-std::string DescribeSteps(const std::vector<StepRate>& steps) {
+std::string DescribeSteps(const std::vector<StepRate>& steps, double cores) {
   std::string text = "\nAt the end of each step:\n";
   for (const StepRate& step : steps) {
     absl::StrAppendFormat(&text, "%5d nodes %6.0f a second", step.nodes, step.rate);
     if (steps[0].rate > 0) absl::StrAppendFormat(&text, " %5.2fx", step.rate / steps[0].rate);
-    absl::StrAppend(&text, ", with leaders on ", step.leading, "\n");
+    absl::StrAppend(&text, ", with leaders on ", step.leading);
+    const double used = step.cpu * cores * static_cast<double>(step.nodes);
+    if (step.rate > 0)
+      absl::StrAppendFormat(&text, "; %.0f µs of CPU each", 1e6 * used / step.rate);
+    text += '\n';
   }
   return text;
 }
@@ -123,7 +128,7 @@ class ScaleCommand final : public Command {
     if (const absl::Status ran = RunSteps(&growth); !ran.ok()) return Fail(ran);
     const absl::StatusOr<TenantBank::Audit> audit = growth.Finish();
     if (!audit.ok()) return Fail(audit.status());
-    Say(DescribeSteps(RatesOfSteps(intervals_)) + "\n" + DescribeAudit(*audit));
+    Say(DescribeSteps(RatesOfSteps(intervals_), cores_) + "\n" + DescribeAudit(*audit));
     if (json_) absl::PrintF("%s\n", ToJson(*audit));
     return audit->ok() ? kExitOk : kExitFailed;
   }
