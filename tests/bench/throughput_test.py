@@ -87,6 +87,16 @@ class Simulated(unittest.TestCase):
         self.assertLess(ending["entries"], 1.1)
         self.assertLess(ending["busiest %"], 30)
 
+    def test_the_master_spreads_plain_tables_over_the_loops_of_one_node(self):
+        flags = ("--layout plain --nodes 1 --cores 16 --slower 30 --sync 30 --branches 240"
+                 " --clients 160")
+        [one] = endings(f"{flags} --loops 1 --sql-loops 1 --seconds 12 --window 4")
+        [eight] = endings(f"{flags} --loops 8 --sql-loops 8 --seconds 45 --window 9")
+        self.assertEqual(eight["shards"], 8)
+        self.assertGreater(eight["a second"] * eight["shard µs"] / 1e6, 3, "busy shard loops")
+        self.assertLess(eight["entries"], 1.1)
+        self.assertGreater(eight["a second"], 6 * one["a second"])
+
     def test_ten_times_the_clients_leave_the_rate_and_the_leaders(self):
         for work in "tenants", "transfers":
             few, crowd = endings(f"--work {work} --layout by-hand --nodes 3 --clients 16 160"
