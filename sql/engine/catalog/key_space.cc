@@ -24,7 +24,7 @@ storage::KeyRange TableRange(TableId table) { return storage::IdRange(table.valu
 TableId TableOfKey(absl::string_view key) { return TableId(storage::IdOfKey(key)); }
 
 storage::Key SharedMarksOf(absl::string_view key) {
-  return IndexPrefix(TableOfKey(key), IndexId(0)).append("r").append(key);
+  return IndexPrefix(TableOfKey(key), IndexId(0)) + "r" + storage::Key(key);
 }
 
 storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
@@ -112,7 +113,7 @@ std::optional<std::pair<absl::string_view, std::optional<txn::KeyRange>>> OpenMa
   const txn::Key id = TableRange(TableOfKey(key)).start;
   const txn::Key shared = SharedMarksOf(id);
   if (absl::ConsumePrefix(&key, LockMarksOf(TableOfKey(key)))) return {{key, std::nullopt}};
-  if (!key.starts_with(shared)) return std::nullopt;
+  if (!absl::StartsWith(key, shared)) return std::nullopt;
   key.remove_prefix(shared.size() - id.size());
   const size_t row = key.size() - std::min<size_t>(static_cast<uint8_t>(key.back()), key.size());
   return {{absl::ClippedSubstr(key, row + kZerosBehindRow),
