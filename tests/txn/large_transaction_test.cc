@@ -323,6 +323,7 @@ TEST_F(BusyLog, ALargeTransactionWaitsForASlotToPrepare) {
 
 TEST_F(BusyLog, CommitsAndASplitWaitForRoom) {
   std::vector<Result> small;
+  small.reserve(10 * kWindowSlots);
   for (size_t i = 0; i < 10 * kWindowSlots; ++i) small.push_back(BeginWrite(1));
   const int leader = cluster_.AwaitLeader(1);
   const auto group = cluster_.program(leader)->host()->FindGroup(GroupId(1));
