@@ -59,8 +59,9 @@ std::string GrowthChart::DrawBar(double rate) const {
 }
 
 std::string GrowthChart::Draw(const GrowthInterval& interval) {
-  // A full bar is somewhat more than a growth in proportion to the nodes.
-  constexpr double kHeadroom = 1.2;
+  // A full bar is more than a growth in proportion to the nodes, because the first rate is that of
+  // one leader.
+  constexpr double kHeadroom = 1.5;
   const size_t nodes = interval.leaders.size();
   if (full_rate_ == 0)
     full_rate_ = kHeadroom * interval.rate * nodes_at_end_ / static_cast<double>(nodes);
