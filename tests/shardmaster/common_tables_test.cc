@@ -150,7 +150,8 @@ TEST(CommonTablesTest, FrequentWritesEndLocalReadsAndEachRelapseBarsThemLonger) 
   runtime::MonotonicTime now;
   const auto review = [&](runtime::Duration later) {
     picture.not_common.clear();
-    picture.common = CommonTables::After(picture, judge.Review(now += later, &picture));
+    now = now + later;
+    picture.common = CommonTables::After(picture, judge.Review(now, &picture));
     return std::pair(!picture.common.empty(), !picture.not_common.empty());
   };
   prices->load.writes = 5;
@@ -191,7 +192,8 @@ TEST(SlicesTest, InsertsWithoutAKeyTieNothingAndEachPartGetsSlices) {
       keys.push_back(RowKey(6, slice));
     return keys;
   };
-  const Cut cut = FindCut(picture, picture.shards[1], request).value_or(Cut{.share_cut = 1});
+  const Cut cut = FindCut(picture, picture.shards[1], request).value_or(Cut());
+  ASSERT_EQ(cut.parts.size(), 4);
   EXPECT_EQ(cut.share_cut, 0);
   int64_t first = 0;
   for (const storage::KeySet& part : cut.parts) {
