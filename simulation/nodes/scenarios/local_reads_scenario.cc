@@ -128,8 +128,10 @@ void RunSqlLocalReads(simulated::Universe* universe) {
   cluster.Open();
   cluster.Begin(list.Open());
   cluster.DemandEnd("the price list does not get a shard of its own");
+  // Beyond three nodes, some have no replica. They keep copies only if they read often.
+  const int readers = cluster.nodes() > 3 ? 6 : 1;
   for (size_t node = 0; node < universe->nodes().size(); ++node) {
-    cluster.Begin(list.Read(node));
+    for (int i = 0; i < readers; ++i) cluster.Begin(list.Read(node));
     cluster.Begin(list.Order(node));
   }
   cluster.Begin(list.Raise());
