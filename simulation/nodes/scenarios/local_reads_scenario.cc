@@ -128,10 +128,10 @@ void RunSqlLocalReads(simulated::Universe* universe) {
   cluster.Open();
   cluster.Begin(list.Open());
   cluster.DemandEnd("the price list does not get a shard of its own");
-  // Beyond three nodes, some have no replica. They keep copies only if they read often.
-  const int readers = cluster.nodes() > 3 ? 6 : 1;
+  // One node has no replica. It keeps a copy only if it reads often.
+  constexpr int kReaders = 4;
   for (size_t node = 0; node < universe->nodes().size(); ++node) {
-    for (int i = 0; i < readers; ++i) cluster.Begin(list.Read(node));
+    for (int i = 0; i < kReaders; ++i) cluster.Begin(list.Read(node));
     cluster.Begin(list.Order(node));
   }
   cluster.Begin(list.Raise());
@@ -156,7 +156,7 @@ Scenario SqlLocalReadsScenario() {
           .run = RunSqlLocalReads,
           .required_probes = {"txn.promised_ahead", "txn.promised_read", "txn.promised_read_locked",
                               "txn.promised_read_changed", "txn.promised_row"},
-          .regions = {"us", "eu", "asia"}};
+          .regions = {"us", "eu", "asia", "us"}};
 }
 
 }  // namespace simulation
