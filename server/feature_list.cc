@@ -108,10 +108,11 @@ static_assert(AllWaitFor(Level::k3, kFeaturesOfLevel3));
 
 // Release 0.4.0.
 constexpr std::array kFeaturesOfLevel4 = {
-    feature::kOidRebuilds,    feature::kCorrectedResults,     feature::kTrackingPrivilege,
-    feature::kCheckFindings,  feature::kClusterTime,          feature::kMeasuredRecall,
-    feature::kEntryBounds,    feature::kStripedNotifications, feature::kSpreadAuditRows,
-    feature::kSplitsIntoSets, feature::kShardOrigins,
+    feature::kOidRebuilds,          feature::kCorrectedResults, feature::kTrackingPrivilege,
+    feature::kCheckFindings,        feature::kClusterTime,      feature::kMeasuredRecall,
+    feature::kEntryBounds,          feature::kBarredLocalReads, feature::kSharedRowMarks,
+    feature::kStripedNotifications, feature::kSpreadAuditRows,  feature::kSplitsIntoSets,
+    feature::kShardOrigins,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

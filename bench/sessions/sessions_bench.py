@@ -46,9 +46,13 @@ HEAVY = {
 SERIAL_TABLES = (
     "CREATE TABLE plain (id uuid PRIMARY KEY DEFAULT gen_random_uuid());"
     "CREATE TABLE audited (LIKE plain INCLUDING ALL) WITH (audit = 'writes');"
+    "CREATE TABLE rising (id bigserial PRIMARY KEY);"
+    "CREATE TABLE counter AS SELECT 1 AS id, 0 AS n; ALTER TABLE counter ADD PRIMARY KEY (id);"
 )
 INSERT = "INSERT INTO plain DEFAULT VALUES"
 NOTIFY = f"{INSERT} RETURNING pg_notify('c', id::text);\n"
+ADVISORY = f"{INSERT} RETURNING pg_advisory_xact_lock(hashtext(id::text));\n"
+SCHEMA_CHANGE = "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE counter IS %L', random()); END $$;\n"
 
 
 @contextlib.contextmanager
@@ -161,6 +165,10 @@ def report_serial(isochron: str, report: Report) -> None:
                 ("inserts with NOTIFY, and a listener on each node", rate_with_listeners, NOTIFY),
                 ("audited inserts", commit_rate, "INSERT INTO audited DEFAULT VALUES;\n"),
                 ("inserts with a tracked id", commit_rate, f"{INSERT} RETURNING txid_current();\n"),
+                ("inserts with a serial key", commit_rate, "INSERT INTO rising DEFAULT VALUES;\n"),
+                ("updates of one row", commit_rate, "UPDATE counter SET n = n + 1 WHERE id = 1;\n"),
+                ("inserts under advisory locks", commit_rate, ADVISORY),
+                ("changes of the schema", commit_rate, SCHEMA_CHANGE),
             ):
                 rates.setdefault(name, []).append(run(server, script))
     for name, rounds in rates.items():

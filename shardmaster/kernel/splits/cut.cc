@@ -96,7 +96,7 @@ using Slices = std::map<size_t, std::vector<Key>>;
 
 bool MayBeInsert(const LoadSample::Touch& touch) { return touch.writes && touch.end.empty(); }
 
-// Leaves out the tables that have too few slices for so many parts.
+// Leaves out the tables that have fewer slices than there are parts.
 Slices FindSlices(const Picture& picture, const Picture::Shard& shard, size_t parts) {
   Slices all;
   for (const LoadSample& sample : shard.load.samples) {

@@ -7,8 +7,8 @@
 // hand-overs. In some runs the parts keep their nodes busy, so that the master joins them again.
 //
 // In every other run, each transfer also copies a common fee into a table without a key. The master
-// must give the fees local reads (SH-COMMON), and the copies go into slices (SH-SLICES). Whoever
-// raises a fee counts its copies, and no other may follow (TX-PROMISED-READS).
+// must give the fees local reads (SH-COMMON), and the copies go into slices (SH-SLICES). The
+// transaction that raises a fee counts its copies, and no other may follow (TX-PROMISED-READS).
 //
 // Every run must see a shard with several ranges that was split off for load. Every shard has its
 // cause, whichever master has ordered it (SH-MASTER). In each snapshot, the balances are those of
