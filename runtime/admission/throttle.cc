@@ -34,6 +34,10 @@ void Throttle::InBacklog::Count(int change) {
 }
 
 bool Throttle::IsCrowded() {
+  // Long work saturates the processors by itself, and no queue would change that.
+  for (const Priority priority : kPriorities) {
+    if (long_backlog_[priority].load(std::memory_order_relaxed) > 0) return false;
+  }
   const int waits = lock_waits_.load(std::memory_order_relaxed);
   return waits >= kLockWaitsPerCore * cores_ &&
          waits + newcomers_.load(std::memory_order_relaxed) >= kCrowdPerCore * cores_ &&

@@ -111,6 +111,7 @@ std::vector<Order> Decide(const Picture& picture) {
   round.ForEachIdle(FollowClients);
   round.ForAll(GatherTeams);
   round.ForAll(RelieveBusyNodes);
+  round.ForEachIdle(EndLaterCopies);
   round.ForEachIdle(LevelLead);
   round.ForEachIdle(CopyToClients);
   round.ForEachIdle(InSmallCopies<LevelReplicas>);

@@ -124,7 +124,7 @@ bool MayLead(const Ledger& ledger, size_t shard, const Seat& seat) {
 bool MayLeadAt(const Ledger& ledger, size_t shard, size_t node) {
   const absl::Span<const Seat> seats = ledger.seats(shard);
   const auto* const seat = std::ranges::find(seats, node, &Seat::node);
-  if (seat != seats.end()) return MayLead(ledger, shard, *seat);
+  if (seat != seats.end() && !seat->member->learner()) return MayLead(ledger, shard, *seat);
   const Ledger::Node& at = ledger.node(node);
   return at.takes() && at.can_lead && !HasWitnessIn(ledger, shard, at.zone) &&
          ledger.wants(shard).Find(paxos::MemberRole::kFull, at.zone) != nullptr &&

@@ -455,7 +455,20 @@ void FindSpares(Ledger* ledger) {
   }
 }
 
-std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
+namespace {
+
+// A busy leader may need minutes for a copy. One that only moves a sound voter must not put off the
+// split that would relieve it.
+bool MayWaitForRelief(const Ledger& ledger, size_t shard, const Seat& learner) {
+  const auto is_sound = [&](const Seat& seat) {
+    return !ledger.Leaving(seat) && ledger.node(seat.node).alive();
+  };
+  return ledger.node(ledger.leader(shard)).strain == NodeLoad::Strain::kBusy &&
+         ledger.spare(shard) != nullptr && !ledger.IsHome(shard, learner.member->node) &&
+         std::ranges::all_of(ledger.seats(shard), is_sound);
+}
+
+std::optional<Order> Repair(Ledger* ledger, size_t shard, bool relief_first) {
   if (std::optional<Order> order = RemoveAbsent(ledger, shard)) return order;
   if (std::optional<Order> order = LeaveVitalZone(ledger, shard); ledger->busy(shard)) return order;
   if (ledger->IsSettled(shard)) return std::nullopt;
@@ -464,6 +477,7 @@ std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
     const bool may_go = spare != nullptr && MayGo(*ledger, shard, *spare);
     for (const Seat& seat : ledger->seats(shard)) {
       if (!seat.member->learner()) continue;
+      if (relief_first && MayWaitForRelief(*ledger, shard, seat)) return std::nullopt;
       ledger->SetBusy(shard);
       return EndCopy(ledger, shard, seat, FindReplaced(*ledger, shard, seat));
     }
@@ -472,6 +486,20 @@ std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
   }
   ledger->SetBusy(shard);
   return Remove(ledger, shard, *spare, WhySpare(*ledger, shard, *spare));
+}
+
+}  // namespace
+
+std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
+  return Repair(ledger, shard, /*relief_first=*/true);
+}
+
+std::optional<Order> EndLaterCopies(Ledger* ledger, size_t shard) {
+  const auto waits = [&](const Seat& seat) {
+    return seat.member->learner() && MayWaitForRelief(*ledger, shard, seat);
+  };
+  if (std::ranges::none_of(ledger->seats(shard), waits)) return std::nullopt;
+  return Repair(ledger, shard, /*relief_first=*/false);
 }
 
 Roles RolesOf(const paxos::Configuration& configuration) {

@@ -23,6 +23,9 @@ void FindSpares(Ledger* ledger);
 // Returns the next step towards the members that the rules ask for (SH-PLACE).
 // Marks the shard busy if it must get no other order.
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard);
+// RepairMembers() leaves a shard free if its leader is busy and it only moves a sound voter. This
+// returns the next step of that move. Call it after the orders for relief.
+std::optional<Order> EndLaterCopies(Ledger* ledger, size_t shard);
 
 // The nodes of a shard's members, with their roles.
 using Roles = std::map<runtime::NodeId, paxos::MemberRole>;

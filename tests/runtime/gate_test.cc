@@ -295,6 +295,12 @@ TEST(Throttle, LockWaitsTakeRoomOnlyWhileTheProcessorsAreSaturated) {
   throttle.saturated = false;
   EXPECT_TRUE(throttle.HasRoom(Priority::kShort));
   throttle.saturated = true;
+  {
+    Account account(Priority::kReport);
+    account.AddWork(Throttle::kLongWorkMin);
+    const Throttle::InBacklog report(&throttle, &account);
+    EXPECT_TRUE(throttle.HasRoom(Priority::kShort)) << "long work alone saturates the processors";
+  }
   for (int i = 0; i < 10; ++i) crowd.pop_back();
   EXPECT_EQ(fill(As::kNewcomer), 10U);
   crowd.clear();

@@ -80,6 +80,15 @@ TEST(CommonTablesTest, ATableThatAllTenantsReadIsChosenAndOneOfTheTenantsIsNot) 
     EXPECT_THAT(ChosenIn(BusyWith(WithPrices, seed)), ElementsAre(kPriceId)) << seed;
 }
 
+TEST(CommonTablesTest, ACopyForBalanceDoesNotPutOffRelief) {
+  Picture picture = BusyWith(WithPrices);
+  ASSERT_TRUE(picture.shards[1].configuration.AddLearner(NodeId(4)).ok());
+  EXPECT_THAT(ChosenIn(picture), ElementsAre(kPriceId));
+  picture.shards[1].load.samples.clear();
+  EXPECT_THAT(Decide(picture),
+              testing::Contains(testing::Field(&Order::kind, Order::Kind::kPromote)));
+}
+
 TEST(CommonTablesTest, ATableThatIsWrittenIsNotChosen) {
   Picture picture = BusyWith(WithPrices);
   picture.shards[1].load.samples[7].touches = {{.key = RowKey(kPriceTable, 3), .writes = true}};
@@ -154,9 +163,9 @@ TEST(CommonTablesTest, FrequentWritesEndLocalReadsAndEachRelapseBarsThemLonger) 
     picture.common = CommonTables::After(picture, judge.Review(now, &picture));
     return std::pair(!picture.common.empty(), !picture.not_common.empty());
   };
-  prices->load.writes = 5;
+  prices->load.writes = 3;
   EXPECT_EQ(review(1s), std::pair(true, false));
-  prices->load.writes = 20;
+  prices->load.writes = 6;
   for (const runtime::Duration bar : {15s, 60s}) {
     picture.common = {kPriceId};
     EXPECT_EQ(review(1s), std::pair(false, true)) << "SH-COMMON: its writes would wait";

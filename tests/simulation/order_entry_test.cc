@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "simulation/nodes/loaded/fitted_costs.h"
 #include "simulation/nodes/loaded/loaded_cluster.h"
 
@@ -70,6 +71,16 @@ TEST_F(OrderEntryTest, EachNodeGetsItsWarehouseAndWritesOfTheItemsEndTheirLocalR
   // A tenth of the transactions use a second warehouse, which makes about 1.45 entries.
   EXPECT_LT((Count("isochron_paxos_proposals_total") - entries) / transactions, 1.7) << "SH-SLICES";
   EXPECT_LT((Count("isochron_calls_total") - calls) / transactions, 2.5) << "TX-PROMISED-ROWS";
+
+  // Only small inserts use slices.
+  const std::string insert =
+      "WITH i AS (INSERT INTO tpcc.history (h_amount) SELECT 0 FROM generate_series(1, $0) "
+      "RETURNING isochron_row_id) SELECT count(*) FROM i WHERE isochron_row_id < 0";
+  for (const auto& [rows, in_slices] : {std::pair(3, "3"), {300, "0"}}) {
+    ASSERT_EQ(Ask("BEGIN; UPDATE tpcc.warehouse SET w_zip = '1' WHERE w_id = 5"), "");
+    EXPECT_EQ(Ask(absl::StrReplaceAll(insert, {{"$0", absl::StrCat(rows)}})), in_slices);
+    ASSERT_EQ(Ask("ROLLBACK"), "");
+  }
 
   const std::string ended = "SELECT count(*) FROM isochron.operations WHERE kind ~ 'end local'";
   for (int writes = 0; writes < 200 && Ask(ended) == "0"; ++writes)

@@ -17,6 +17,7 @@
 #include "storage/store/store.h"
 #include "txn/calls/bills.h"
 #include "txn/calls/calls.h"
+#include "txn/calls/held_back.h"
 #include "txn/shard/errors.h"
 #include "txn/shard/part.h"
 
@@ -163,11 +164,10 @@ bool Stager::HoldsBack(const GroupPtr& group, const TransactionId& id, const Key
 }
 
 Task<absl::Status> Stager::YieldToSplit(GroupPtr group, TransactionId id, Key end) {
-  const MonotonicTime until = runtime::Now() + context_.options.calls.attempt_max / 2;
+  const MonotonicTime until = runtime::Now() + context_.options.calls.attempt_max / 16;
   while (HoldsBack(group, id, end)) {
     holds_again_at_ = holds_until_ + kHoldPause;
-    if (runtime::Now() >= until)
-      co_return Refuse(Refusal::Kind::kNotNow, "the shard is being split");
+    if (runtime::Now() >= until) co_return RefuseAsHeldBack();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kHoldLook));
   }
   co_return absl::OkStatus();

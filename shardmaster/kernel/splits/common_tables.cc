@@ -24,9 +24,11 @@ using Tables = std::vector<uint64_t>;
 constexpr double kReadersMin = 0.1;
 // The most read tables are tried. The others can be chosen in a later round.
 constexpr size_t kTablesTried = 16;
-// A common table may have this many writes a second, or this many for each of its reads.
-constexpr double kWritesMax = 1;
+// A common table may have this many writes for each of its reads, within these limits for a second.
+// A lone writer that waits for each promise must exceed the higher one.
 constexpr double kWritesForReadMax = 0.005;
+constexpr double kWritesAlwaysAllowed = 1;
+constexpr double kWritesMax = 4;
 // It is in use from this many reads a second, and keeps its local reads for a while without them.
 constexpr double kReadsMin = 10;
 constexpr Duration kUnreadMax = std::chrono::minutes(10);
@@ -148,7 +150,7 @@ std::optional<Order> CommonTables::Judge(MonotonicTime now, const Picture& pictu
   }
   if (order.group == storage::GroupId()) return std::nullopt;  // It has no shard of its own yet.
   if (reads >= kReadsMin) history.read_at = now;
-  if (writes > std::max(kWritesMax, kWritesForReadMax * reads)) {
+  if (writes > std::clamp(kWritesForReadMax * reads, kWritesAlwaysAllowed, kWritesMax)) {
     history.barred_at = now;
     history.bar = std::clamp(4 * history.bar, kFirstBar, kLongestBar);
     order.reason = absl::StrCat("it has ", std::lround(writes), " writes and ", std::lround(reads),

@@ -205,7 +205,7 @@ std::optional<Order> PlacePart(Ledger* ledger, size_t shard) {
       absl::StrCat("it is the part of a busy shard that goes to node ", home->id.value());
   for (const Ledger::Seat& seat : ledger->seats(shard)) {
     if (seat.member->node != home->id) continue;
-    if (!ledger->MayHandOver(shard, seat.node)) return std::nullopt;
+    if (seat.copying || !ledger->MayHandOver(shard, seat.node)) return std::nullopt;
     return HandOver(ledger, shard, seat, why);
   }
   return CopyTo(ledger, shard, ledger->IndexOf(home->id), why);

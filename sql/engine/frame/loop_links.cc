@@ -27,6 +27,35 @@ namespace sql {
 
 using runtime::Task;
 
+namespace {
+
+// Returns an id in a shard that the transaction writes, if that has some slices of the table.
+std::optional<int64_t> DrawInSlice(LoopShared* database, const txn::WriteBuffer* buffer,
+                                   const Table& table) {
+  // A large transaction would lock ranges of the slices, and so stop the inserts of others.
+  constexpr size_t kWritesMax = 1000;
+  if (buffer == nullptr || buffer->writes().size() > kWritesMax || !buffer->runs().empty())
+    return std::nullopt;
+  // System rows and earlier rows of this table say nothing about the tenant.
+  auto write = buffer->writes().lower_bound(storage::SystemRange().end);
+  if (write != buffer->writes().end() && TableOfKey(write->first) == table.id)
+    write = buffer->writes().lower_bound(TableRange(table.id).end);
+  if (write == buffer->writes().end()) return std::nullopt;
+  const txn::ShardMap& map = database->gateway().map();
+  const std::optional<txn::ShardLocation> shard = map.Find(write->first);
+  if (!shard) return std::nullopt;
+  const txn::KeyRange all{StartOfSlice(table, 0), StartOfSlice(table, kRowIdSlices)};
+  const std::optional<txn::KeyRange> own = map.FindWithin(shard->group, all);
+  // Rows stay in the order of their inserts until the shard master has shared out the slices.
+  if (!own || *own == all) return std::nullopt;
+  database->world().experiments().Probe("sql.row_id_in_slice");
+  return database->row_ids().NextInSlices(ToTimestamptz(database->Now()),
+                                          FirstSliceFrom(table, own->start),
+                                          FirstSliceFrom(table, own->end));
+}
+
+}  // namespace
+
 LoopLinks::LoopLinks(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
     : frame_(*frame), transaction_(*transaction), read_point_(*read_point) {
   usage_.asks_shards =
@@ -96,25 +125,10 @@ bool LoopLinks::IsDistant(const Table& table) const {
 
 std::optional<int64_t> LoopLinks::NewRowIdNearWrites(const Table& table) const {
   const runtime::OnLoop on_loop;
-  const txn::WriteBuffer* const buffer = transaction_.writes();
-  if (buffer == nullptr) return std::nullopt;
-  // The first written key belongs to a table, unless it is a system row or an earlier row of this.
-  auto write = buffer->writes().lower_bound(storage::SystemRange().end);
-  if (write != buffer->writes().end() && TableOfKey(write->first) == table.id)
-    write = buffer->writes().lower_bound(TableRange(table.id).end);
-  if (write == buffer->writes().end()) return std::nullopt;
-  LoopShared& database = frame_.session().database;
-  const txn::ShardMap& map = database.gateway().map();
-  const std::optional<txn::ShardLocation> shard = map.Find(write->first);
-  if (!shard) return std::nullopt;
-  const txn::KeyRange all{StartOfSlice(table, 0), StartOfSlice(table, kRowIdSlices)};
-  const std::optional<txn::KeyRange> own = map.FindWithin(shard->group, all);
-  // Rows stay in the order of their inserts until the shard master has shared out the slices.
-  if (!own || *own == all) return std::nullopt;
-  database.world().experiments().Probe("sql.row_id_in_slice");
-  return database.row_ids().NextInSlices(ToTimestamptz(database.Now()),
-                                         FirstSliceFrom(table, own->start),
-                                         FirstSliceFrom(table, own->end));
+  SessionState& session = frame_.session();
+  const std::optional<int64_t> id = DrawInSlice(&session.database, transaction_.writes(), table);
+  // A replay must draw as often as the first attempt, wherever the shards are by then.
+  return id ? session.inputs.RowId(*id) : frame_.NewRowId();
 }
 
 // --- StatementReadPoint ---

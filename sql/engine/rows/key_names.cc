@@ -88,6 +88,11 @@ KeyParts Read(const Catalog& catalog, absl::string_view key) {
   if (const Object* const database = catalog.FindDatabase(id)) return {.owner = database->name};
   if (table == nullptr) return {.owner = absl::StrCat("table ", id.value())};
   KeyParts parts{.owner = table->name};
+  if (const Key marks = SharedMarksOf(TableRange(id).start); absl::StartsWith(key, marks)) {
+    parts = Read(catalog, key.substr(marks.size() - kTableIdBytes));
+    parts.owner = "the lock marks of " + parts.owner;
+    return parts;
+  }
   size_t first = 0;
   // The key of an interleaved row continues after the key of its parent.
   while (table != nullptr) {

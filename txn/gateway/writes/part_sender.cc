@@ -16,6 +16,7 @@
 #include "runtime/world/experiments.h"
 #include "storage/features.h"
 #include "txn/calls/bills.h"
+#include "txn/calls/held_back.h"
 #include "txn/features.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/session_errors.h"
@@ -39,6 +40,14 @@ constexpr runtime::Threshold kWaitingSourcesMax{64, 3};
 constexpr runtime::Threshold kGatheredRunsMax{8, 3};
 // What a file may take beyond the largest size of its rows. The log has no room for much more.
 constexpr size_t kFileOverheadMax = 2 << 10;
+
+// The transaction that a split waits for may need the share.
+Task<absl::StatusOr<proto::StageReply>> ReleaseIfHeldBack(
+    Task<absl::StatusOr<proto::StageReply>> call, SendWindow::Share* share) {
+  absl::StatusOr<proto::StageReply> reply = co_await std::move(call);
+  if (IsHeldBack(reply.status())) share->Release();
+  co_return reply;
+}
 
 std::vector<absl::string_view> KeysOfPart(const PartRows& rows) {
   std::vector<absl::string_view> keys;
@@ -254,8 +263,15 @@ Task<absl::Status> PartSender::SendPart(std::shared_ptr<Part> part) {
   request.set_priority(wire::EncodePriority(account));
   const storage::GroupId group = part->group;
   const MonotonicTime deadline = core_.Deadline();
+  request.set_group(group.value());
+  const auto send = [this, &request, &share](runtime::NodeId node, runtime::Duration,
+                                             runtime::Duration timeout) {
+    return ReleaseIfHeldBack(CallNode(&core_.world().network(), kStage, node, request, timeout),
+                             &share);
+  };
   const absl::StatusOr<proto::StageReply> reply =
-      co_await core_.caller().CallPatiently(kStage, group, std::move(request), deadline);
+      co_await core_.caller().CallPatientlyWith<proto::StageReply>(group, send, deadline);
+  share.Release();
   const absl::Status& staged = reply.status();
   if (!staged.ok() && !IsWrongRange(staged)) co_return staged;
   unanswered_.erase(part->number);

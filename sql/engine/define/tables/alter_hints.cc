@@ -63,8 +63,10 @@ absl::Status ResetPlacing(const std::vector<syntax::StorageParameter>& written,
   const bool local_reads =
       std::ranges::count(written, kLocalReads, &syntax::StorageParameter::name) > 0;
   if (placement) table->placement.clear();
+  // An owner may refuse local reads without that right, and so may take the refusal back.
+  const bool places = placement || (local_reads && !table->bars_local_reads);
   if (local_reads) table->local_reads = table->bars_local_reads = false;
-  return placement || local_reads ? RequireRightToPlace(editor) : absl::OkStatus();
+  return places ? RequireRightToPlace(editor) : absl::OkStatus();
 }
 
 }  // namespace

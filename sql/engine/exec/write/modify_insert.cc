@@ -11,6 +11,7 @@
 #include "sql/engine/exec/spill/kept_buffer.h"
 #include "sql/engine/exec/step.h"
 #include "sql/engine/exec/write/on_conflict.h"
+#include "sql/engine/exec/write/partition_changer.h"
 #include "sql/engine/exec/write/row_changer.h"
 
 namespace sql {
@@ -67,6 +68,7 @@ class InsertCursor final : public Cursor {
         if (proposed_.size() >= kBatchRows)
           CO_RETURN_IF_ERROR(co_await runtime::ClaimForLargeStatement());
         if (WantsMore()) CO_RETURN_IF_ERROR(co_await Gather());
+        MoveNearWrites(&proposed_);
         if (ReadsAhead()) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(&proposed_));
       }
       Batch batch;
@@ -150,7 +152,7 @@ class InsertCursor final : public Cursor {
   // Replaces hidden row ids by others that spare the transaction a further shard (SH-SLICES).
   void MoveNearWrites(Batch* rows) const {
     const Table& table = *plan_.rules->table;
-    if (!HasSlices(table)) return;
+    if (rows->size() > PartitionChanger::kRowsNearWritesMax || !HasSlices(table)) return;
     for (Row& row : *rows) {
       const std::optional<int64_t> id = context_.rows->locator().NewRowIdNearWrites(table);
       if (!id) return;
@@ -158,7 +160,6 @@ class InsertCursor final : public Cursor {
     }
   }
   Task<absl::Status> Write(Batch* rows) {
-    MoveNearWrites(rows);
     for (Row& row : *rows) {
       if (!changer_.waits(Trigger::kInsert)) {
         CO_RETURN_IF_ERROR(changer_.PrepareAtOnce(&row));

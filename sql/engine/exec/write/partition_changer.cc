@@ -108,10 +108,10 @@ absl::StatusOr<PartitionChanger::Routed> PartitionChanger::InLeaf(size_t leaf, c
   const Table& table = *rows_.LeafAt(routed.leaf).table;
   const size_t first_key = table.primary().columns.front().column;
   if (!table.columns[first_key].hidden) return routed;
-  // A replay must draw as often as the first attempt, wherever the shards are by then.
-  const int64_t id = context_.session->NewRowId();
-  const TableLocator& locator = HasSlices(table) ? context_.rows->locator() : kAllTablesNear;
-  routed.row[first_key] = Datum(locator.NewRowIdNearWrites(table).value_or(id));
+  std::optional<int64_t> id;
+  if (++row_ids_ <= kRowsNearWritesMax && HasSlices(table))
+    id = context_.rows->locator().NewRowIdNearWrites(table);
+  routed.row[first_key] = Datum(id ? *id : context_.session->NewRowId());
   return routed;
 }
 

@@ -25,6 +25,9 @@ namespace sql {
 
 class PartitionChanger {
  public:
+  // A larger insert gets ordinary row ids, which it can write in order (SH-SLICES).
+  static constexpr size_t kRowsNearWritesMax = 16;
+
   // A new row in the columns of its leaf.
   struct Routed {
     size_t leaf = 0;
@@ -88,6 +91,7 @@ class PartitionChanger {
   MoveMarker marker_;  // For the moves between leaves.
   std::map<size_t, Leaf> leaves_;
   bool has_removed_ = false;
+  size_t row_ids_ = 0;  // The number that it has drawn.
 };
 
 }  // namespace sql
