@@ -21,6 +21,7 @@ using runtime::Task;
 
 // Bytes charged per reply, beyond its payload, for the queue entry and framing.
 constexpr size_t kReplyOverhead = 64;
+constexpr size_t kReusedBatchBytesMax = 32 << 10;
 
 // Caps the timeout that a peer sends, so that the deadline is always finite.
 constexpr runtime::Duration kTimeoutMax = std::chrono::hours(24 * 365);
@@ -169,6 +170,8 @@ Task<absl::Status> ServedStream::WriteReplies(PeerStream* connection) {
     Encode(serving_->introduction.stamps->Now(), batch.mutable_stamp());
     serving_->metrics->CountBatch(taken.bytes);
     const absl::Status written = co_await connection->Write(&batch);
+    // Clear() would keep the memory of each payload.
+    if (taken.bytes > kReusedBatchBytesMax) batch = Batch();
     serving_->slots->Give(taken.slots);
     waiting_bytes_ -= taken.bytes;
     reply_written_.Set();
