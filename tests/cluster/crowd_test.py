@@ -34,7 +34,6 @@ BIG = "x" * (2 << 20)
 
 class Crowd(unittest.IsolatedAsyncioTestCase):
     GATEWAYS = 0  # Nodes without a limit. If there are any, they have all the sessions.
-    ERRORS = ("53000", "53200")
 
     def setUp(self):
         _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -56,14 +55,12 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
         self.ports = itertools.cycle(node.sql_port for node in gateways or [self.node])
         until("the node answers", self.node.answers)
         self.assertIn("sql_memory_mb=128", Path(self.node.log).read_text("utf-8"))
-        self.create_tables()
+        options = "WITH (leader_zone = 'zone1')" if gateways else ""
+        self.node.sql(f"CREATE TABLE t (id int PRIMARY KEY, v text) {options};"
+                      f"CREATE TABLE w (who int, id int, v text, PRIMARY KEY (who, id)) {options}")
         self.node.sql(f"INSERT INTO t SELECT i, {TEXT} FROM generate_series(1, {ROWS}) i")
         self.clients, self.peak = [], 0
         self.committed = {}  # The rows of w, by `who`.
-
-    def create_tables(self, options=""):
-        self.node.sql(f"CREATE TABLE t (id int PRIMARY KEY, v text) {options};"
-                      f"CREATE TABLE w (who int, id int, v text, PRIMARY KEY (who, id)) {options}")
 
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
@@ -128,7 +125,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
         states = dict(zip(clients, running.result()))
         passed = {who: clients[who] for who in clients if states[who] is None}
         print(f"{self.id()}: {len(passed)} of {len(clients)} passed, {dict(outcomes)}", flush=True)
-        self.assertLessEqual(set(states.values()), {None, *self.ERRORS})
+        self.assertLessEqual(set(states.values()), {None, "53000", "53200"})
         self.assertTrue(passed)
         return passed
 
@@ -304,13 +301,21 @@ class Leader(Crowd):
     """The node leads the tables, and the sessions are on two nodes that have memory to spare."""
 
     GATEWAYS = 2
-    ERRORS = (*Crowd.ERRORS, "57P03")  # A leader may not answer in time.
 
-    def create_tables(self, options="WITH (leader_zone = 'zone1')"):
-        super().create_tables(options)
-        until("the node leads the tables", lambda: self.node.sql(
-            "SELECT DISTINCT leader FROM isochron.shards WHERE shard IN (SELECT unnest(shards)"
-            " FROM isochron.tables WHERE relid = ANY ('{t,w}'::regclass[]))") == ["1"], every=0.5)
+    def setUp(self):
+        super().setUp()
+        until("the node leads a shard for each table", lambda: len(self.led()) == 2, every=0.5)
+        self.shards = self.led()
+
+    def tearDown(self):
+        log = Path(self.node.log).read_text("utf-8")
+        for shard in self.shards:
+            self.assertFalse(f"paxos.lead_lost group={shard} " in log, f"it lost shard {shard}")
+
+    def led(self):
+        return self.node.sql(
+            "SELECT shard FROM isochron.shards WHERE leader = 1 AND shard IN (SELECT unnest(shards)"
+            " FROM isochron.tables WHERE relid = ANY ('{t,w}'::regclass[]))")
 
     async def open_wide_block(self, client, who, rows):
         await client.ask(f"BEGIN; INSERT INTO w SELECT {who}, i, repeat(md5(i::text), 3000)"
@@ -322,7 +327,7 @@ class Leader(Crowd):
             self.committed[who] = rows
 
         opened = await self.all_pass(functools.partial(self.open_wide_block, rows=rows), sessions)
-        await self.each(opened, commit)
+        self.assertGreater(len(await self.each(opened, commit)), sessions / 2)
 
     async def test_commits(self):
         await self.commit_at_once(400, rows=24)  # Each is one request of 2.3 MB.
@@ -349,7 +354,7 @@ class Leader(Crowd):
             await client.ask("BEGIN; DECLARE c CURSOR FOR TABLE t")
             await client.ask("MOVE 8000 c")
 
-        await self.crowd(scan)
+        self.assertGreater(len(await self.crowd(scan)), CROWD / 2)
 
     async def test_wide_rows(self):
         async def read(client, _):
@@ -357,7 +362,7 @@ class Leader(Crowd):
             await client.ask("SELECT length(v) FROM t WHERE id IN (1, 2) FOR SHARE")
 
         self.node.sql("UPDATE t SET v = repeat(md5(id::text), 100000) WHERE id <= 2")
-        await self.crowd(read, 400)
+        self.assertGreater(len(await self.crowd(read, 400)), 200)
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ FIXED = {
     "beyond it, work is refused or given up": """
         kChildrenMax kCommandBytesMax kCycleBytesMax kMembersMax kMetaBytesMax kMovedLogBytesMax
         kOverlayBytesMax kProbeVisitsMax kProbesInFlightMax kReindexedBytesMax kSavingMax
-        kShelfBytesMax kStagedKeyBytesMax kWriteBytesMax value_bytes_max
+        kShelfBytesMax kStagedKeyBytesMax kTightShelfBytesMax kWriteBytesMax value_bytes_max
     """,
     "it only bounds memory, statistics or the pauses of long work": """
         bytes_min cache_id kBatchesPerBuffer kBytesMax kCalmTablesMax kComparisonsPerWeight

@@ -12,8 +12,8 @@
 #include "runtime/base/threshold.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/sleep.h"
+#include "txn/calls/no_memory.h"
 #include "txn/calls/program_page.h"
-#include "txn/shard/refusal.h"
 #include "txn/shard/shard_machine.h"
 
 namespace txn {
@@ -230,11 +230,7 @@ bool HasMemoryForAnotherRead() {
   runtime::MemoryGauge* const gauge = runtime::MemoryGauge::Current();
   const size_t reads = reads_at_helpers;
   return reads < kAlwaysFit || gauge == nullptr ||
-         gauge->Read() + (reads * kBytesOfEach) < gauge->marks().exhausted;
-}
-
-absl::Status NoMemoryToRead() {
-  return Refuse(Refusal::Kind::kNotNow, "its node is out of memory");
+         gauge->Read() + (reads * kBytesOfEach) < gauge->marks().full;
 }
 
 // Takes the step on a helper. While memory is critical, the helpers must not pile up more rows
@@ -243,7 +239,7 @@ runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
                                      std::shared_ptr<RowReader> reader) {
   constexpr runtime::Duration kPause = std::chrono::milliseconds(50);
   constexpr int kPauses = 20;
-  if (!HasMemoryForAnotherRead()) co_return NoMemoryToRead();
+  if (!HasMemoryForAnotherRead()) co_return NoMemory();
   ++reads_at_helpers;
   const absl::Cleanup leave = [] { --reads_at_helpers; };
   for (int pauses = 0; pauses < kPauses; ++pauses) {
@@ -256,7 +252,7 @@ runtime::Task<absl::Status> ReadRest(runtime::Blocking* blocking,
     if (status) co_return *status;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
   }
-  co_return NoMemoryToRead();
+  co_return NoMemory();
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "runtime/base/threshold.h"
 #include "runtime/tasks/executor.h"
 #include "txn/calls/calls.h"
+#include "txn/calls/no_memory.h"
 
 namespace txn {
 
@@ -15,6 +16,7 @@ namespace {
 constexpr runtime::Threshold kWholeReplyBytesMax{4 << 20, 32};
 constexpr runtime::Threshold kSliceBytes{1 << 20, 16};
 constexpr size_t kShelfBytesMax = 512 << 20;
+constexpr size_t kTightShelfBytesMax = 32 << 20;
 constexpr runtime::Duration kShelfLife = std::chrono::seconds(4);
 
 }  // namespace
@@ -25,7 +27,8 @@ absl::StatusOr<uint64_t> ValueShelf::Shelve(Cells* cells, runtime::Random* rando
   if (bytes <= kWholeReplyBytesMax) return 0;
   size_t taken = 0;
   for (const auto& [ticket, other] : shelved_) taken += other.bytes;
-  if (taken > kShelfBytesMax || (taken > 0 && runtime::IsMemoryTight())) {
+  if (taken > kTightShelfBytesMax && runtime::IsMemoryTight()) return NoMemory();
+  if (taken > kShelfBytesMax) {
     return Refuse(Refusal::Kind::kNotNow, "too many large values are being read");
   }
   const uint64_t ticket = random->Next() | 1;

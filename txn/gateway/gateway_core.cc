@@ -12,6 +12,7 @@
 #include "runtime/tasks/done.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/tasks/tear_down.h"
+#include "txn/calls/no_memory.h"
 #include "txn/gateway/read_write/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/leader/shard_server.h"
@@ -30,6 +31,11 @@ namespace {
 
 // How often per keep-alive interval the gateway checks which keep-alives are due.
 constexpr int kLooksPerKeepAlive = 4;
+
+// For a read that its leader has refused for lack of memory. The size of its reply is unknown.
+constexpr size_t kRefusedReadBytes = SendWindow::kBytesMax / 4;
+constexpr Duration kPauseForMemory = 20ms;
+constexpr Duration kWaitForMemoryMax = 30s;
 
 // Each run of a gateway starts at a random 62-bit sequence number, so the chance of reusing an id
 // after a restart is negligible.
@@ -95,10 +101,21 @@ Task<absl::StatusOr<LockedRows>> GatewayCore::Access(LockedRead* read, Monotonic
     read->wait_max = wait_max;
     return CallNode(&world_.network(), kAccess, node, wire::Encode(*read), timeout);
   };
-  CO_ASSIGN_OR_RETURN(
-      proto::AccessReply reply,
-      co_await caller_.CallPatientlyWith<proto::AccessReply>(read->group, send, deadline));
-  co_return wire::Decode(read->wanted, &reply);
+  // A leader without memory would spend its time on refusals if a whole crowd kept asking. So a
+  // refused read queues in the window, and only a few try again at a time.
+  const MonotonicTime begin = Now();
+  SendWindow::Share share;
+  for (bool has_share = false;; has_share = true) {
+    const MonotonicTime end = has_share ? deadline + (Now() - begin) : deadline;
+    absl::StatusOr<proto::AccessReply> reply =
+        co_await caller_.CallPatientlyWith<proto::AccessReply>(read->group, send, end);
+    if (reply.ok()) co_return wire::Decode(read->wanted, &*reply);
+    if (!IsNoMemory(reply.status()) || Now() - begin > kWaitForMemoryMax) co_return reply.status();
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPauseForMemory));
+    if (has_share) continue;
+    const NodeId leader = caller_.LeaderOf(read->group).value_or(NodeId());
+    CO_RETURN_IF_ERROR(co_await window_.Take(leader, kRefusedReadBytes, &share));
+  }
 }
 
 bool GatewayCore::TryAccess(const LockedRead& read, LockedRows* rows) {

@@ -45,7 +45,7 @@ runtime::Task<absl::Status> SendWindow::Take(runtime::NodeId node, size_t bytes,
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   if (waited.ok() || (cancel != nullptr && cancel->cancelled())) co_return waited;
   co_return Refuse(Refusal::Kind::kOverloaded,
-                   absl::StrCat("too many large writes wait to be sent to node ", node.value()));
+                   absl::StrCat("too many large calls wait to be sent to node ", node.value()));
 }
 
 }  // namespace txn

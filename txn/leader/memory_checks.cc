@@ -1,6 +1,7 @@
 #include "txn/leader/memory_checks.h"
 
 #include "runtime/admission/memory_gauge.h"
+#include "txn/calls/no_memory.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -17,7 +18,7 @@ absl::Status CheckMessage(const google::protobuf::MessageLite& message, MemoryPr
       runtime::ReadMemoryPressure() < too_high) {
     return absl::OkStatus();
   }
-  return Refuse(Refusal::Kind::kNotNow, "its node is out of memory");
+  return NoMemory();
 }
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
+#include "txn/calls/no_memory.h"
 #include "txn/features.h"
 #include "txn/leader/local_reads.h"
 #include "txn/leader/locked_read.h"
@@ -290,6 +291,8 @@ Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer,
     if (reply.ok()) co_return reply;
     error = std::move(reply).status();
   }
+  if (std::same_as<Request, proto::AccessRequest> && IsNoMemory(error))
+    error = NoMemory(Refusal::Kind::kOverloaded);
   Reply refused;
   Encode(Translate(error), refused.mutable_refusal());
   co_return refused;
