@@ -34,7 +34,7 @@ constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 constexpr runtime::Threshold kNearlySlots{256, 4};
 // How long a proposal waits for room in the window. A gateway's call lasts twice as long.
 constexpr Duration kRoomWaitMax = std::chrono::seconds(5);
-// The proposals that wait may fill this number of windows, or one while memory is exhausted.
+// The proposals that wait may fill this number of windows, or one while memory is full.
 constexpr runtime::Threshold kQueuedWindowsMax{16, 4};
 
 }  // namespace
@@ -180,7 +180,7 @@ runtime::Task<absl::Status> Group::AwaitRoom(std::optional<ProposalQueue::Place>
                                              size_t bytes, MonotonicTime end) {
   if (!place->has_value()) {
     const size_t window = home_.options().replica.open_bytes_max;
-    const bool lacks_memory = runtime::LastMemoryPressure() >= runtime::MemoryPressure::kExhausted;
+    const bool lacks_memory = runtime::LastMemoryPressure() >= runtime::MemoryPressure::kFull;
     const size_t windows = lacks_memory ? 1 : size_t{kQueuedWindowsMax};
     if (bytes > window || queue_.bytes() + bytes > windows * window) co_return Overloaded(id_);
     home_.world().experiments().Probe("paxos.waits_for_room");

@@ -327,7 +327,7 @@ class Leader(Crowd):
             self.committed[who] = rows
 
         opened = await self.all_pass(functools.partial(self.open_wide_block, rows=rows), sessions)
-        self.assertGreater(len(await self.each(opened, commit)), sessions / 3)
+        self.assertGreater(len(await self.each(opened, commit)), sessions / 10)
 
     async def test_commits(self):
         await self.commit_at_once(400, rows=24)  # Each is one request of 2.3 MB.
