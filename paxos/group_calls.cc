@@ -26,14 +26,17 @@ namespace {
 
 // The polling interval for conditions that raise no signal.
 constexpr Duration kLook = std::chrono::milliseconds(5);
-// A membership change alternately blocks and admits proposals for this period.
+// A membership change alternately blocks and admits proposals for this period. It doubles each
+// time, because an overloaded leader needs longer to choose its open slots.
 constexpr Duration kHold = std::chrono::milliseconds(250);
+constexpr Duration kHoldMax = std::chrono::seconds(1);
 // A successor counts as caught up if it lags by at most this time, beyond its distance.
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 // A new voter counts as nearly caught up if it lacks fewer slots than this.
 constexpr runtime::Threshold kNearlySlots{256, 4};
-// How long a proposal waits for room in the window. A gateway's call lasts twice as long.
-constexpr Duration kRoomWaitMax = std::chrono::seconds(5);
+// How long a proposal waits for room in the window. The only try of a commit lasts longer, so its
+// gateway learns of the refusal.
+constexpr Duration kRoomWaitMax = std::chrono::milliseconds(1500);
 // The proposals that wait may fill this number of windows, or one while memory is full.
 constexpr runtime::Threshold kQueuedWindowsMax{16, 4};
 
@@ -403,6 +406,7 @@ absl::Status Group::CheckMembersSince(std::optional<Slot> since) const {
 
 runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step step) {
   MonotonicTime hold_again = MonotonicTime::Min();
+  Duration hold = kHold;
   while (true) {
     CO_RETURN_IF_ERROR(CheckWritable());
     Wake();
@@ -429,8 +433,9 @@ runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step
       // Under load, the pipeline drains only if new proposals are held back briefly.
       const MonotonicTime now = In(Duration(0));
       if (now >= hold_again && NearlyHaveLog(next)) {
-        hold_until_ = now + kHold;
-        hold_again = now + 2 * kHold;
+        hold_until_ = now + hold;
+        hold_again = now + 2 * hold;
+        hold = std::min(2 * hold, kHoldMax);
       }
     }
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLook));
