@@ -1,8 +1,6 @@
 // Tests the order and the limits of a gateway's window for large writes.
 #include "txn/gateway/send_window.h"
 
-#include <gtest/gtest.h>
-
 #include <string>
 
 #include "runtime/tasks/sleep.h"

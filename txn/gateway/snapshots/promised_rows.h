@@ -35,7 +35,8 @@ class PromisedRows {
   explicit PromisedRows(GatewayCore* core) : core_(*core) {}
 
   // Like ReplicaCaller::Read(), which serves all that no copy can.
-  runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read,
+                                                  runtime::MonotonicTime deadline);
 
  private:
   struct Copy {
@@ -47,7 +48,8 @@ class PromisedRows {
     size_t reads = 0;  // Since Maintain() last looked.
   };
 
-  runtime::Task<absl::StatusOr<ReplicaRows>> ReadWithCopy(ReplicaRead read, MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<ReplicaRows>> ReadWithCopy(ReplicaRead read,
+                                                          runtime::MonotonicTime deadline);
   // The safe time that a commit needs now.
   runtime::Timestamp Needed() const;
   std::optional<ReplicaRows> Answer(const Copy& copy, const ReplicaRead& read) const;
@@ -55,7 +57,7 @@ class PromisedRows {
   void Forget(const KeyRange& keys, Copy* copy);
   // Renews the copy for as long as it is read often, and then deletes it.
   runtime::Task<void> Maintain(storage::GroupId group);
-  runtime::Task<absl::Status> RenewUntil(storage::GroupId group, MonotonicTime end);
+  runtime::Task<absl::Status> RenewUntil(storage::GroupId group, runtime::MonotonicTime end);
   runtime::Task<absl::Status> Renew(storage::GroupId group);
 
   GatewayCore& core_;
