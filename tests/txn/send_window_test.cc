@@ -1,6 +1,8 @@
 // Tests the order and the limits of a gateway's window for large writes.
 #include "txn/gateway/send_window.h"
 
+#include <gmock/gmock.h>
+
 #include <string>
 
 #include "runtime/tasks/sleep.h"
