@@ -11,10 +11,10 @@ add_isochron_test(
     commit_rounds_test.cc
     lagging_reads_test.cc
     leader_locks_test.cc
-    send_window_test.cc
     outcome_records_test.cc
     packed_rows_test.cc
     lock_ledger_test.cc
+    send_window_test.cc
     reshaping_test.cc
     read_walk_test.cc
     protocol_test.cc

@@ -1,7 +1,7 @@
 // Tests the order and the limits of a gateway's window for large writes.
 #include "txn/gateway/send_window.h"
 
-#include <gmock/gmock.h>
+#include <gtest/gtest.h>
 
 #include <string>
 

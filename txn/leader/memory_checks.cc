@@ -1,6 +1,7 @@
 #include "txn/leader/memory_checks.h"
 
 #include "runtime/admission/memory_gauge.h"
+#include "txn/calls/calls.h"
 #include "txn/calls/no_memory.h"
 #include "txn/shard/refusal.h"
 

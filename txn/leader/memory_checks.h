@@ -10,9 +10,12 @@
 #include <cstddef>
 
 #include "absl/status/status.h"
-#include "google/protobuf/message_lite.h"
 #include "txn/kernel/lock_table.h"
 #include "txn/leader/attempt.h"
+
+namespace google::protobuf {
+class MessageLite;
+}
 
 namespace txn {
 
