@@ -46,6 +46,8 @@ class HardStatements(unittest.TestCase):
         node.start()
         node.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE ROLE hasty SUPERUSER LOGIN;"
                  "ALTER ROLE hasty SET statement_timeout = '1100ms'")
+        # The first statement after a schema change may wait for it, before any commit.
+        node.sql("INSERT INTO t VALUES (0)")
         returned = node.sql("INSERT INTO t SELECT generate_series(1, 400) "
                             "RETURNING repeat('x', 2000)", "hasty")
         self.assertEqual(400, returned.count("x" * 2000))
