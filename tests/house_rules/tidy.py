@@ -64,7 +64,8 @@ class Batch:
         for path in self.paths:
             lines = ([f'#include "{path}"'] if path.endswith(".h")
                      else (root / path).read_text().split("\n"))
-            includes = [line.split("//")[0].strip() * line.startswith("#include") for line in lines]
+            includes = [re.sub("[<>]", '"', line.split("//")[0].strip())
+                        * line.startswith("#include") for line in lines]
             lines = ["" if include in included else line for include, line in zip(includes, lines)]
             included.update(filter(None, includes))
             for number, line in set_aside(path, lines, starts) if starts else enumerate(lines, 1):
