@@ -10,9 +10,10 @@
 // must give the fees local reads (SH-COMMON), and the copies go into slices (SH-SLICES). The
 // transaction that raises a fee counts its copies, and no other may follow (TX-PROMISED-READS).
 //
-// Every run must see a shard with several ranges that was split off for load. Every shard has its
-// cause, whichever master has ordered it (SH-MASTER). In each snapshot, the balances are those of
-// the ledger. In the end the ledger has each acknowledged transfer, and the index fits its table.
+// Every run must see a shard with several ranges that was split off for load, and two shards that
+// each have a part of the accounts and of the ledger. Every shard has its cause, whichever master
+// has ordered it (SH-MASTER). In each snapshot, the balances are those of the ledger. In the end
+// the ledger has each acknowledged transfer, and the index fits its table.
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -175,7 +176,10 @@ Task<absl::Status> TenantLedger::CheckOrigins() {
       const std::string found,
       co_await Ask("SELECT CASE WHEN bool_or(cause IS NULL OR cause = 'load' AND share_cut IS NULL)"
                    " THEN 'no cause' WHEN bool_or(cause = 'load' AND shard IN (SELECT shard FROM "
-                   "isochron.ranges GROUP BY shard HAVING count(*) > 1)) THEN 'cut' END "
+                   "isochron.ranges GROUP BY shard HAVING count(*) > 1)) AND (SELECT count(*) > 1 "
+                   "FROM (SELECT unnest(shards) FROM isochron.tables WHERE relid = "
+                   "'accounts'::regclass INTERSECT SELECT unnest(shards) FROM isochron.tables "
+                   "WHERE relid = 'ledger'::regclass) both_tables) THEN 'cut' END "
                    "FROM isochron.shard_origins"));
   if (found == "no cause") co_return absl::DataLossError("SH-MASTER: a shard has lost its cause");
   saw_cut_ |= found == "cut";
