@@ -10,6 +10,7 @@ add_floor(
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc
           repair/generation_writer.cc repair/salvage.cc repair/salvage_files.cc repair/table_walk.cc
           store/scans/block_scan.cc store/extents/extent_set.cc store/extents/file_opener.cc
+          store/extents/extent_layer.cc
           store/extents/file_rows.cc store/upkeep/fold.cc store/upkeep/fold_plan.cc
           store/extents/merged_iterator.cc store/extents/row_files.cc
           store/extents/overlapping_rows.cc store/store_files.cc store/apply_batch.cc

@@ -283,11 +283,12 @@ uint64_t Database::DiskBytes(const KeyRange& range) const {
   uint64_t bytes = TableBytes(StoredData(range));
   const std::shared_ptr<const ExtentSet> extents = row_files_->current().extents;
   if (extents == nullptr) return bytes;
-  for (const std::shared_ptr<const Extent>& extent : extents->Overlapping(range)) {
+  const auto measure = [&](const Extent& extent) {
     const absl::StatusOr<FileShare> share =
-        row_files_->opener().Measure(*extent, range, FileOpener::Precision::kRough);
-    bytes += share.ok() ? share->bytes : extent->file->bytes;
-  }
+        row_files_->opener().Measure(extent, range, FileOpener::Precision::kRough);
+    return share.ok() ? share->bytes : extent.file->bytes;
+  };
+  for (const ExtentLayer& layer : extents->layers()) bytes += layer.Bytes(range, measure);
   return bytes;
 }
 

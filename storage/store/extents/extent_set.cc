@@ -1,7 +1,6 @@
 #include "storage/store/extents/extent_set.h"
 
 #include <algorithm>
-#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -80,49 +79,32 @@ KeyRange Extent::Within(const KeyRange& range) const {
   return {std::max(keys.start, range.start), IsBeforeEnd(keys.end, range) ? keys.end : range.end};
 }
 
-ExtentSet::ExtentSet(Extents extents) {
-  // An edit leaves nearly all extents in order.
-  const auto unsorted = std::ranges::is_sorted_until(extents, StartsEarlier);
-  std::sort(unsorted, extents.end(), StartsEarlier);
-  all_.reserve(extents.size());
-  std::merge(std::make_move_iterator(extents.begin()), std::make_move_iterator(unsorted),
-             std::make_move_iterator(unsorted), std::make_move_iterator(extents.end()),
-             std::back_inserter(all_), StartsEarlier);
-  for (const std::shared_ptr<const Extent>& extent : all_) {
-    const auto free = std::ranges::find_if(layers_, [&](const Extents& layer) {
-      return layer.back()->keys.end <= extent->keys.start;
-    });
-    (free == layers_.end() ? layers_.emplace_back() : *free).push_back(extent);
-  }
-}
+ExtentSet::ExtentSet(Extents extents) { Place(std::move(extents)); }
 
-Extents::const_iterator ExtentSet::FirstAfter(const Extents& layer, absl::string_view key) {
-  return std::ranges::partition_point(
-      layer, [key](const auto& extent) { return extent->keys.end <= key; });
+void ExtentSet::Place(Extents extents) {
+  std::ranges::sort(extents, StartsEarlier);
+  for (const std::shared_ptr<const Extent>& extent : extents) {
+    const auto adds = [&extent](ExtentLayer& layer) { return layer.Add(extent); };
+    if (std::ranges::none_of(layers_, adds)) layers_.emplace_back().Add(extent);
+  }
+  std::erase_if(layers_, [](const ExtentLayer& layer) { return layer.empty(); });
 }
 
 Extents ExtentSet::Overlapping(const KeyRange& range) const {
   Extents found;
-  if (range.empty()) return found;
-  for (const Extents& layer : layers_) {
-    for (auto it = FirstAfter(layer, range.start);
-         it != layer.end() && IsBeforeEnd((*it)->keys.start, range); ++it) {
-      found.push_back(*it);
-    }
-  }
+  for (const ExtentLayer& layer : layers_) layer.AppendOverlapping(range, &found);
   if (layers_.size() > 1) std::ranges::sort(found, StartsEarlier);
   return found;
 }
 
 Cover ExtentSet::CoverAt(const KeyRange& range) const {
   Cover cover{range, {}};
-  for (const Extents& layer : layers_) {
-    const auto next = FirstAfter(layer, range.start);
-    if (next == layer.end()) continue;
-    const KeyRange& keys = (*next)->keys;
-    const bool has_start = keys.start <= range.start;
-    if (has_start) cover.extents.push_back(*next);
-    const Key& edge = has_start ? keys.end : keys.start;
+  for (const ExtentLayer& layer : layers_) {
+    const Extent* const next = layer.FirstAfter(range.start);
+    if (next == nullptr) continue;
+    const bool has_start = next->keys.start <= range.start;
+    if (has_start) layer.AppendOverlapping(next->keys, &cover.extents);
+    const Key& edge = has_start ? next->keys.end : next->keys.start;
     if (IsBeforeEnd(edge, cover.keys)) cover.keys.end = edge;
   }
   return cover;
@@ -140,9 +122,14 @@ size_t ExtentSet::OverlapIn(KeyRange range) const {
 }
 
 ExtentSet ExtentSet::Edited(const FileEdit& edit, std::map<uint64_t, Changed>* changed) const {
+  ExtentSet edited = *this;
+  // The extents of other files among the cut keys are placed again too, so that layers empty.
+  Extents taken;
+  for (const FileCut& cut : edit.cuts) {
+    for (ExtentLayer& layer : edited.layers_) layer.Take(cut.keys, &taken);
+  }
   Extents left;
-  left.reserve(all_.size() + edit.added.size());
-  for (const std::shared_ptr<const Extent>& extent : all_) {
+  for (const std::shared_ptr<const Extent>& extent : taken) {
     if (AppendUncut(extent, edit.cuts.begin(), edit.cuts.end(), &left)) {
       changed->emplace(extent->file->number, Changed{extent->file});
     }
@@ -151,10 +138,11 @@ ExtentSet ExtentSet::Edited(const FileEdit& edit, std::map<uint64_t, Changed>* c
     left.push_back(std::make_shared<Extent>(file, file->keys));
     changed->emplace(file->number, Changed{file});
   }
-  ExtentSet edited(std::move(left));
-  for (const std::shared_ptr<const Extent>& extent : edited.all_) {
-    const auto found = changed->find(extent->file->number);
-    if (found != changed->end()) found->second.extents.push_back(extent->keys);
+  edited.Place(std::move(left));
+  for (auto& [number, one] : *changed) {
+    for (const std::shared_ptr<const Extent>& extent : edited.Overlapping(one.file->keys)) {
+      if (extent->file->number == number) one.extents.push_back(extent->keys);
+    }
   }
   return edited;
 }

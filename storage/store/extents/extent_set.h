@@ -4,8 +4,9 @@
 // in LevelDB. Reads ignore a file's rows outside its extents. One version may be stored in several
 // files, and in LevelDB too.
 //
-// Cost:        a lookup takes one binary search for each layer. There are as many layers as extents
-//              overlap at the worst key. An edit copies a pointer for each extent.
+// Cost:        a lookup takes one search for each layer. There are about as many layers as extents
+//              overlap at the worst key. An edit takes logarithmic time for each extent among the
+//              keys of the files that it changes.
 // Concurrency: immutable, and shared between threads.
 // Format:      docs/formats.md, "Store".
 #ifndef STORAGE_STORE_EXTENTS_EXTENT_SET_H_
@@ -22,6 +23,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/base/time.h"
 #include "storage/key_range.h"
+#include "storage/store/extents/extent_layer.h"
 #include "storage/store/extents/file_edit.h"
 
 namespace storage {
@@ -53,7 +55,6 @@ struct Extent {
   KeyRange keys;    // It is neither empty nor endless.
   KeyRange stored;  // StoredData(keys).
 };
-using Extents = std::vector<std::shared_ptr<const Extent>>;
 
 // A range of keys, all of which lie in the same extents.
 struct Cover {
@@ -66,13 +67,11 @@ class ExtentSet {
   ExtentSet() = default;
   explicit ExtentSet(Extents extents);
 
-  bool empty() const { return all_.empty(); }
+  bool empty() const { return layers_.empty(); }
   // The extents by their starts.
-  const Extents& all() const { return all_; }
-  // Each layer is sorted, and its extents do not overlap.
-  const std::vector<Extents>& layers() const { return layers_; }
-  // Returns the first extent of a layer that ends after `key`.
-  static Extents::const_iterator FirstAfter(const Extents& layer, absl::string_view key);
+  Extents all() const { return Overlapping({}); }
+  // None is empty. Their order says nothing about the age of their files.
+  const std::vector<ExtentLayer>& layers() const { return layers_; }
 
   // The extents that have keys in `range`, by their starts.
   Extents Overlapping(const KeyRange& range) const;
@@ -90,8 +89,10 @@ class ExtentSet {
   ExtentSet Edited(const FileEdit& edit, std::map<uint64_t, Changed>* changed) const;
 
  private:
-  Extents all_;
-  std::vector<Extents> layers_;
+  // Puts each extent into the first layer that has room for it.
+  void Place(Extents extents);
+
+  std::vector<ExtentLayer> layers_;
 };
 
 // The record of a file in LevelDB. Decoding gives the file this id in the cache.

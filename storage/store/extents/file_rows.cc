@@ -80,10 +80,10 @@ absl::Status CopyRowsOfBlock(const RowBlock& block, RowSpan span, RowFileBuilder
 absl::Status VisitFileVersions(View* view, absl::string_view key, runtime::Timestamp oldest,
                                runtime::Timestamp newest, BlockCaching caching,
                                absl::FunctionRef<void(FileRow)> visit) {
-  for (const Extents& layer : view->extents().layers()) {
-    const auto extent = ExtentSet::FirstAfter(layer, key);
-    if (extent == layer.end() || key < (*extent)->keys.start) continue;
-    const StoredFile& stored = *(*extent)->file;
+  for (const ExtentLayer& layer : view->extents().layers()) {
+    const Extent* const extent = layer.At(key);
+    if (extent == nullptr) continue;
+    const StoredFile& stored = *extent->file;
     if (stored.newest < oldest || stored.oldest > newest) continue;
     ASSIGN_OR_RETURN(const auto file, view->database().row_files().opener().Open(stored));
     ASSIGN_OR_RETURN(std::optional<FileRow> row, file->Get(key, caching));

@@ -13,10 +13,10 @@ namespace storage {
 // Walks the extents of one layer. It waits in front of an extent until it is told to enter it.
 class MergedIterator::Cursor {
  public:
-  Cursor(const Extents* layer, const FileOpener* opener, BlockCaching caching, absl::Status* status)
+  Cursor(const ExtentLayer* layer, const FileOpener* opener, BlockCaching caching, absl::Status* status)
       : layer_(*layer), opener_(*opener), caching_(caching), status_(*status) {}
 
-  bool ended() const { return index_ >= layer_.size() || !status_.ok(); }
+  bool ended() const { return extent_ == nullptr || !status_.ok(); }
   bool waits() const { return waits_; }
   // The stored key of the row. While the cursor waits, it is the near edge of the extent.
   const std::string& position() const {
@@ -27,11 +27,7 @@ class MergedIterator::Cursor {
 
   void Seek(absl::string_view target, bool forward) {
     forward_ = forward;
-    const auto behind = std::ranges::partition_point(layer_, [&](const auto& one) {
-      return forward ? one->stored.end <= target : one->stored.start < target;
-    });
-    // An index before the first extent wraps around, and so ends the cursor.
-    index_ = static_cast<size_t>(behind - layer_.begin()) - (forward ? 0 : 1);
+    extent_ = forward ? layer_.FirstAfterStored(target) : layer_.LastBeforeStored(target);
     waits_ = true;
     if (ended() || (forward ? target <= position() : target >= position()) || !Open()) return;
     const Key near = KeyNear(target);
@@ -56,7 +52,7 @@ class MergedIterator::Cursor {
   }
 
  private:
-  const Extent& extent() const { return *layer_[index_]; }
+  const Extent& extent() const { return *extent_; }
 
   bool Open() {
     if (extent().file.get() == opened_) return true;
@@ -87,7 +83,8 @@ class MergedIterator::Cursor {
 
   void Leave() {
     waits_ = true;
-    index_ = forward_ ? index_ + 1 : index_ - 1;
+    extent_ = forward_ ? layer_.FirstAfterStored(extent().stored.end)
+                       : layer_.LastBeforeStored(extent().stored.start);
   }
 
   // Takes the row that the file's iterator has found, or goes on to the next extent.
@@ -102,12 +99,12 @@ class MergedIterator::Cursor {
     AppendDataKey(rows_->key(), rows_->timestamp(), &stored_key_);
   }
 
-  const Extents& layer_;
+  const ExtentLayer& layer_;
   const FileOpener& opener_;
   const BlockCaching caching_;
   absl::Status& status_;
   bool forward_ = true;
-  size_t index_ = 0;
+  const Extent* extent_ = nullptr;
   bool waits_ = true;
   const StoredFile* opened_ = nullptr;
   std::shared_ptr<const RowFile> file_;
@@ -119,7 +116,7 @@ MergedIterator::MergedIterator(leveldb::Iterator* leveldb, const ExtentSet* exte
                                const FileOpener* opener, BlockCaching caching)
     : leveldb_(*leveldb) {
   cursors_.reserve(extents->layers().size());
-  for (const Extents& layer : extents->layers()) {
+  for (const ExtentLayer& layer : extents->layers()) {
     cursors_.push_back(std::make_unique<Cursor>(&layer, opener, caching, &file_status_));
   }
 }

@@ -135,10 +135,10 @@ class FoldPlanner {
     bool may_be_copy = false;
     bool ends_file = false;
     bool may_be_replaced = false;  // By a row of a file, above the horizon.
-    for (const Extents& layer : view_.extents().layers()) {
-      const auto extent = ExtentSet::FirstAfter(layer, newest.key);
-      if (extent == layer.end() || newest.key < (*extent)->keys.start) continue;
-      const StoredFile& file = *(*extent)->file;
+    for (const ExtentLayer& layer : view_.extents().layers()) {
+      const Extent* const extent = layer.At(newest.key);
+      if (extent == nullptr) continue;
+      const StoredFile& file = *extent->file;
       in_extent = true;
       if (kind != VersionKind::kRow || newest.timestamp > file.newest) continue;
       may_be_copy = true;
