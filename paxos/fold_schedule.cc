@@ -20,8 +20,9 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
   const runtime::Duration since = now - passed_at_;
   // A deletion frees its space only when its file is rewritten.
   if (short_of_space && changes_ > 0) return true;
+  if (options.overdue_after && since >= *options.overdue_after / kPassesUntilOverdue) return true;
   if (since < options.cold_after) return false;
-  if (short_of_space || since >= options.overdue_after / kPassesUntilOverdue) return true;
+  if (short_of_space) return true;
   if (changes_ > 0) {
     return changes_ >= examined_ / kFoldChangedShare || since >= kFoldPatience * options.cold_after;
   }

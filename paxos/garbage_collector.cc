@@ -87,8 +87,10 @@ bool GarbageCollector::IsWorthIt(Timestamp horizon) const {
     versions += writes.versions;
   }
   if (IsShortOfSpace()) return versions > 0 || runtime::Now() - passed_at_ >= kPatienceWhenShort;
+  // A fold drops only what lies below the horizon of the last pass.
+  const Duration deadline = home_.options().store.files.overdue_after.value_or(Duration::max());
   return versions > 0 && (versions >= entries_ / kWorth ||
-                          runtime::Executor::Current().Now() - passed_at_ >= kPatience);
+                          runtime::Now() - passed_at_ >= std::min(kPatience, deadline / 4));
 }
 
 bool GarbageCollector::Settles(const storage::KeySet& keys) {

@@ -2,7 +2,7 @@ add_floor(
   server
   SOURCES cluster_views.cc front.cc local_cluster.cc node.cc node_builtins.cc
           node_sizes.cc node_time.cc node_views.cc real_node.cc regions.cc crossings.cc
-          forward_service.cc region_view.cc
+          forward_service.cc region_view.cc store_options.cc
           row_counts.cc shard_views.cc transaction_rows.cc admission.cc certificate_watch.cc
           repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc

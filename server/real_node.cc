@@ -31,6 +31,7 @@
 #include "server/disk_space.h"
 #include "server/disk_wait.h"
 #include "server/node_logins.h"
+#include "server/store_options.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/expression/functions/identifiers/random_uuid.h"
 #include "storage/store/guards/whole_file.h"
@@ -63,15 +64,6 @@ MachineUse ReadMachineUse(const std::string& data) {
           .memory = real::ResidentMemoryBytes(),
           .memory_limit = real::UsableMemoryBytes(),
           .processor = real::ProcessorTimeUsed()};
-}
-
-storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
-  const int open_files = sizes.open_files / sizes.shard_loops;
-  return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
-          .block_cache = storage::NewBlockCache(sizes.block_cache_bytes()),
-          .open_files_max = open_files,
-          .compact_period = std::chrono::seconds(2),
-          .files = {.open_max = static_cast<size_t>(open_files), .folds = true}};
 }
 
 absl::StatusOr<cluster::Identity> Identify(const RealNodeOptions& options,
@@ -108,6 +100,7 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(
         absl::StrCat("--keep-versions must be at least 1 second, not ", options.keep_versions));
   }
+  RETURN_IF_ERROR(CheckEraseAfter(options.erase_after));
   if (options.copy_rate < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--copy-rate limits copying at 1 MB/s or more (0: no limit), not at ", options.copy_rate));
@@ -490,7 +483,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.shard_loops = node->sizes_.shard_loops;
-  options.host.store = StoreOptionsFor(node->sizes_);
+  options.host.store = StoreOptionsFor(node->sizes_, node->options_.erase_after);
   ReserveDisk(node->options_.data, node->options_.sizes, node->sizes_.shard_loops, &options.host);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   if (node->options_.rest_when_idle) options.host.rest_after = std::chrono::seconds(5);

@@ -185,6 +185,9 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Limit on copying shards to this node, in MB/s; 0: no limit");
   add("--keep-versions", &options_.keep_versions,
       "Seconds for which old row versions stay readable, unless SQL sets the retention");
+  add("--erase-after", &options_.erase_after,
+      "Seconds within which deleted and overwritten rows leave the row files, unless history needs "
+      "them; 0: when they are a large share of a file");
   add("--keep-audit", &options_.keep_audit, "Days for which the audit trail keeps a record");
   add("--shard-loops", &options_.sizes.shard_loops,
       "Number of event loops for shards, each with a log and a store; 0: one per two cores");

@@ -100,8 +100,9 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
   if (!MayFold()) co_return FoldStep();
   // Reads are refused only below the stored horizon, and replays end only below the caller's.
   const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
-  // The stored horizon stands still in a group without writes.
-  const runtime::Timestamp overdue = EarlierBy(request.horizon, options_.files.overdue_after);
+  const std::optional<runtime::Duration>& deadline = options_.files.overdue_after;
+  const runtime::Timestamp overdue =
+      deadline ? EarlierBy(request.now, *deadline) : runtime::Timestamp::Min();
   const FoldRules rules{
       .horizon = horizon,
       .settled = request.settled,

@@ -92,6 +92,13 @@ class WrongInput(unittest.TestCase):
         ),
         (
             [
+                "start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "",
+                "--http", "", "--erase-after", "5",
+            ],
+            "at least 60 seconds",
+        ),
+        (
+            [
                 "start", "--time", "chrony:/nonexistent/chronyd.sock", "--listen", "127.0.0.1:0",
                 "--sql", "", "--http", "",
             ],

@@ -139,6 +139,29 @@ class LargeData(unittest.TestCase):
         until("the node answers", self.node.answers)
         self.assertEqual(["10|1000000"], self.node.sql("SELECT sum(n), sum(length(v)) FROM t"))
 
+    def files_have(self, text):
+        for file in Path(self.node.data).rglob("*.rows"):
+            with contextlib.suppress(FileNotFoundError):
+                if text.encode() in file.read_bytes():
+                    return True
+        return False
+
+    def test_an_idle_node_erases_one_row_by_its_deadline(self):
+        self.start("--keep-versions", "1", "--erase-after", "60")
+        self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY, name text)")
+        # Short strings are not compressed.
+        self.cursor.execute("INSERT INTO t SELECT i, left(md5(i::text), 12) "
+                            "FROM generate_series(1, 200000) i")
+        deleted, overwritten, kept = (
+            self.row(f"SELECT name FROM t WHERE id = {id}")[0] for id in (30_000, 170_000, 30_001))
+        until("the rows in files", lambda: self.files_have(deleted) and self.files_have(overwritten))
+        self.cursor.execute("DELETE FROM t WHERE id = 30000")
+        self.cursor.execute("UPDATE t SET name = 'nobody' WHERE id = 170000")
+        until("the erasure", lambda: not self.files_have(deleted), every=1)
+        until("the second erasure", lambda: not self.files_have(overwritten), every=1)
+        self.assertTrue(self.files_have(kept))
+        self.assertEqual((199_999,), self.row("SELECT count(*) FROM t"))
+
 
 if __name__ == "__main__":
     unittest.main()

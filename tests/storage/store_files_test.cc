@@ -36,7 +36,7 @@ class StoreFilesTest : public testing::Test {
                             .overlap_max = 3,
                             .folds = true,
                             .cold_after = 100ns,
-                            .overdue_after = 10us,
+                            .overdue_after = 1ms,
                             .fold_bytes_min = 2000,
                             .fold_bytes = 64'000};
     Open();
@@ -213,9 +213,23 @@ TEST_F(StoreFilesTest, ATombstoneStaysUntilTheRowBelowItLeavesItsFile) {
   Put(700, 701, 6, "");
   EXPECT_EQ(CollectAndFold(10), 0u) << "one row is not worth a rewrite";
   EXPECT_EQ(Rows(), 1999u) << "PX-FILES: a deleted row is back";
-  EXPECT_EQ(CollectAndFold(20'000), 1999u) << "it is overdue";
+  // The horizon stands still in a group without writes, but the deadline comes.
+  EXPECT_EQ(CollectAndFold(10, kLater + 1us), 1999u) << "it is overdue";
   EXPECT_TRUE(rig_.NewView().Versions(KeyOf(700), kLater, 9).value().empty());
   EXPECT_EQ(FilesOnDisk(), 1);
+}
+
+TEST_F(StoreFilesTest, WithoutADeadlineOnlyTheShareOfGarbageCounts) {
+  rig_.Close();
+  rig_.options().files.overdue_after.reset();
+  Open();
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  Put(700, 710, 6, "");
+  Put(900, 910, 6);
+  const Timestamp next_year = kLater + 9000h;
+  EXPECT_EQ(CollectAndFold(next_year.nanoseconds(), next_year), 0u);
+  Put(1000, 1200, next_year.nanoseconds() + 1, "");
+  EXPECT_EQ(CollectAndFold(next_year.nanoseconds() + 1, next_year + 1s), 1790u);
 }
 
 TEST_F(StoreFilesTest, AnUpdateIsFoldedOnlyWhenTheOldRowIsGarbage) {
@@ -440,7 +454,7 @@ TEST_F(StoreFilesTest, ARowInPiecesStaysInLevelDbUntilItIsGarbage) {
   batch.PutPiece(KeyOf(250), Timestamp(6), 1, "pieces");
   batch.PutRowInPieces(KeyOf(250), Timestamp(6), 2);
   ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
-  ASSERT_EQ(CollectAndFold(20'000), 999u);
+  ASSERT_EQ(CollectAndFold(20'000, kLater + 1us), 999u);
   View view = rig_.NewView();
   CountedBlocks blocks;
   const auto count = [&blocks](absl::string_view, Timestamp, absl::string_view) {
