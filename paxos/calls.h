@@ -16,6 +16,10 @@ inline constexpr runtime::Method<isochron::paxos::FetchSnapshotRequest,
                                  isochron::paxos::FetchSnapshotReply>
     kFetchSnapshot{"/isochron.paxos.Member/FetchSnapshot"};
 
+inline constexpr runtime::Method<isochron::paxos::StoreStateRequest,
+                                 isochron::paxos::StoreStateReply>
+    kStoreState{"/isochron.paxos.Member/StoreState"};
+
 inline constexpr runtime::Method<isochron::paxos::JoinRequest, isochron::paxos::JoinReply> kJoin{
     "/isochron.paxos.Member/Join"};
 

@@ -8,10 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/calls.h"
+#include "paxos/features.h"
 #include "paxos/group.h"
 #include "paxos/instruments.h"
 #include "paxos/records.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/metrics/log.h"
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
@@ -87,8 +89,10 @@ Slot OldestUseful(const Group& group) {
   return std::min(replica.applied(), Previous(group.truncated_before()));
 }
 
-Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId node,
-                                                          uint64_t snapshot, std::string token) {
+// Fetches the chunk at `token` from `offset` on. The reply may have only a slice of it.
+Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchSlice(Group* group, NodeId node,
+                                                          uint64_t snapshot, std::string token,
+                                                          uint64_t offset = 0) {
   GroupHome& home = group->home();
   wire::FetchSnapshotRequest request;
   request.set_group(group->id().value());
@@ -96,19 +100,21 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
   request.set_resume_token(std::move(token));
   request.set_witness(group->witness());
   request.set_not_before(OldestUseful(*group).value());
+  request.set_whole_files(home.world().level().Allows(runtime::feature::kWholeFiles));
+  request.set_offset(offset);
   co_return co_await CallReplica(&home.world().network(), kFetchSnapshot, node, std::move(request),
                                  home.options().chunk_timeout());
 }
 
-// Fetches a chunk with retries, so that a broken connection does not abort the snapshot.
-Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunkAgain(Group* group, NodeId node,
-                                                               uint64_t snapshot,
-                                                               std::string token) {
+// Fetches a slice with retries, so that a broken connection does not abort the snapshot.
+Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchSliceAgain(Group* group, NodeId node,
+                                                               uint64_t snapshot, std::string token,
+                                                               uint64_t offset) {
   const HostOptions& options = group->home().options();
   const MonotonicTime end = runtime::Executor::Current().Now() + options.snapshot_idle_max;
   while (true) {
     absl::StatusOr<wire::FetchSnapshotReply> reply =
-        co_await FetchChunk(group, node, snapshot, token);
+        co_await FetchSlice(group, node, snapshot, token, offset);
     const bool again =
         absl::IsUnavailable(reply.status()) || absl::IsDeadlineExceeded(reply.status());
     if (!again || runtime::Executor::Current().Now() >= end) co_return reply;
@@ -116,14 +122,35 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunkAgain(Group* group, Nod
   }
 }
 
-// Fetches the first chunk of an interrupted snapshot if possible, or else of a new one.
+// Fetches a whole chunk, at the pace of copies. `reply` has its first slice, or only the snapshot.
+Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId node,
+                                                          wire::FetchSnapshotReply reply,
+                                                          std::string token) {
+  GroupHome& home = group->home();
+  std::string chunk;
+  do {
+    if (!chunk.empty() || reply.chunk().empty()) {
+      CO_ASSIGN_OR_RETURN(
+          reply, co_await FetchSliceAgain(group, node, reply.snapshot(), token, chunk.size()));
+    }
+    if (reply.chunk().empty()) co_return absl::DataLossError("a snapshot has an empty chunk");
+    chunk += reply.chunk();
+    home.instruments().snapshot_bytes.Add(reply.chunk().size());
+    CO_RETURN_IF_ERROR(
+        co_await runtime::SleepUntil(home.copy_pace().Took(reply.chunk().size(), runtime::Now())));
+  } while (reply.rest() > 0);
+  reply.set_chunk(std::move(chunk));
+  co_return reply;
+}
+
+// Fetches the first slice of an interrupted snapshot if possible, or else of a new one.
 Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchFirst(Group* group, NodeId node) {
   if (group->begun_snapshot() != 0) {
     absl::StatusOr<wire::FetchSnapshotReply> reply =
-        co_await FetchChunk(group, node, group->begun_snapshot(), "");
+        co_await FetchSlice(group, node, group->begun_snapshot(), "");
     if (reply.ok()) co_return reply;
   }
-  co_return co_await FetchChunk(group, node, 0, "");
+  co_return co_await FetchSlice(group, node, 0, "");
 }
 
 // Lets `node` drop the snapshot now, instead of after its idle timeout.
@@ -172,6 +199,25 @@ Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* g
   co_return co_await storage::SnapshotInstaller::Begin(home.store(), group->id(), keys, snapshot);
 }
 
+// PX-WITNESS-LOG: a witness has no entry at or below its snapshot. So each voter with rows first
+// makes its own state durable through that slot. One that does not answer lags anyway.
+Task<absl::Status> LetVotersStore(Group* group, Slot through) {
+  GroupHome& home = group->home();
+  if (!home.world().level().Allows(runtime::feature::kStoreState)) co_return absl::OkStatus();
+  wire::StoreStateRequest request;
+  request.set_group(group->id().value());
+  request.set_through(through.value());
+  const std::vector<Member> members = group->replica().configuration().members();
+  for (const Member& member : members) {
+    if (!member.may_lead()) continue;
+    const absl::StatusOr<wire::StoreStateReply> stored =
+        co_await CallReplica(&home.world().network(), kStoreState, member.node, request,
+                             2 * home.options().call_timeout);
+    if (absl::IsCancelled(stored.status())) co_return stored.status();
+  }
+  co_return absl::OkStatus();
+}
+
 // Installs a snapshot from `node` and returns its id. The caller must release it.
 Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   GroupHome& home = group->home();
@@ -184,6 +230,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
     co_await ReleaseSnapshot(group, node, reply.snapshot());
     co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");
   }
+  if (group->witness()) CO_RETURN_IF_ERROR(co_await LetVotersStore(group, state.slot));
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
       co_await Begin(group, state.keys, reply.snapshot(), had_state);
   if (!begun.ok()) {
@@ -194,24 +241,22 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   const std::unique_ptr<storage::SnapshotInstaller> installer = *std::move(begun);
   // An install that a crash interrupted resumes at its token, not at the first chunk.
   if (!installer->resume_token().empty()) reply.clear_chunk();
+  bool fetched = false;  // Whether `reply` has all of the next chunk.
   while (!installer->done()) {
-    if (reply.chunk().empty()) {
-      CO_ASSIGN_OR_RETURN(reply, co_await FetchChunkAgain(group, node, reply.snapshot(),
-                                                          installer->resume_token()));
+    if (!fetched) {
+      CO_ASSIGN_OR_RETURN(reply,
+                          co_await FetchChunk(group, node, reply, installer->resume_token()));
     }
     std::string chunk = std::move(*reply.mutable_chunk());
-    home.instruments().snapshot_bytes.Add(chunk.size());
     reply.clear_chunk();
-    CO_RETURN_IF_ERROR(
-        co_await runtime::SleepUntil(home.copy_pace().Took(chunk.size(), runtime::Now())));
-    if (reply.next().empty()) {
+    fetched = !reply.next().empty();
+    if (!fetched) {
       CO_RETURN_IF_ERROR(co_await installer->Add(std::move(chunk)));
       continue;
     }
     // Fetch the next chunk while this one is written.
-    auto [added, next] =
-        co_await runtime::WhenAll(installer->Add(std::move(chunk)),
-                                  FetchChunkAgain(group, node, reply.snapshot(), reply.next()));
+    auto [added, next] = co_await runtime::WhenAll(installer->Add(std::move(chunk)),
+                                                   FetchChunk(group, node, reply, reply.next()));
     CO_RETURN_IF_ERROR(added);
     CO_ASSIGN_OR_RETURN(reply, std::move(next));
   }

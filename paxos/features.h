@@ -15,6 +15,10 @@ inline constexpr Feature kJointConfigurations{Level::k2, "a joint configuration"
 inline constexpr Feature kNodeLiveness{Level::k3, "the liveness record of a node"};
 inline constexpr Feature kLaggingFollowers{Level::k3, "a follower that gets its entries late"};
 
+// Release 0.4.0.
+inline constexpr Feature kWholeFiles{Level::k4, "a snapshot that keeps its files whole"};
+inline constexpr Feature kStoreState{Level::k4, "a request to make a replica's state durable"};
+
 }  // namespace runtime::feature
 
 #endif  // PAXOS_FEATURES_H_

@@ -177,6 +177,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
                                                            wire::JoinRequest request);
   runtime::Task<absl::StatusOr<wire::FetchChosenReply>> ServeFetchChosen(
       runtime::NodeId caller, wire::FetchChosenRequest request);
+  runtime::Task<absl::StatusOr<wire::StoreStateReply>> ServeStoreState(
+      wire::StoreStateRequest request);
   runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> ServeFetchSnapshot(
       runtime::NodeId caller, wire::FetchSnapshotRequest request);
 

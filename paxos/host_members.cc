@@ -25,6 +25,7 @@ using storage::GroupId;
 constexpr size_t kJoinsKept = 4096;
 // The delay between attempts to remove a group while the disk refuses writes.
 constexpr Duration kMemberPause = std::chrono::milliseconds(200);
+constexpr Duration kCheckpointLook = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -256,6 +257,22 @@ Task<absl::StatusOr<wire::FetchChosenReply>> Host::Core::ServeFetchChosen(
   // The requested entries were just truncated, or are lost.
   if (next == from) reply.set_needs_snapshot(true);
   co_return reply;
+}
+
+Task<absl::StatusOr<wire::StoreStateReply>> Host::Core::ServeStoreState(
+    wire::StoreStateRequest request) {
+  const GroupId id(request.group());
+  CO_ASSIGN_OR_RETURN(const Slot through, DecodeSlot(request.through()));
+  const MonotonicTime end = runtime::Now() + options_.call_timeout + options_.checkpoint_pause;
+  while (true) {
+    const std::shared_ptr<Group> group = FindGroup(id);
+    if (group == nullptr || !group->current()) co_return NoSuchGroup(id);
+    if (group->checkpoint() >= through && store() != nullptr) break;
+    if (runtime::Now() >= end) co_return NotNow(id, "this replica has not applied that slot");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCheckpointLook));
+  }
+  CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
+  co_return wire::StoreStateReply();
 }
 
 Task<absl::StatusOr<wire::FetchSnapshotReply>> Host::Core::ServeFetchSnapshot(

@@ -122,6 +122,10 @@ void Host::Core::StartServing() {
                     [this](runtime::NodeId caller, wire::FetchSnapshotRequest request) {
                       return ServeFetchSnapshot(caller, std::move(request));
                     }));
+  registrations_.push_back(ServeReplicas(&network, kStoreState, options_.number,
+                                         [this](runtime::NodeId, wire::StoreStateRequest request) {
+                                           return ServeStoreState(std::move(request));
+                                         }));
   registrations_.push_back(support_.Start(/*incarnation=*/requests_));
   scope_.Spawn(FindPeers());
   for (const std::shared_ptr<Group>& group : groups()) group->Begin();

@@ -131,6 +131,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> ReplicaMove::ReadChunk(std::strin
   request.set_not_before(1);
   request.set_done(done);
   request.set_witness(witness_);
+  request.set_whole_files(true);
   co_return co_await from_.shelf().Serve(from_.world().node(), std::move(request));
 }
 

@@ -12,6 +12,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
 #include "storage/store/snapshots/range_snapshot.h"
 #include "storage/store/store.h"
@@ -20,12 +21,23 @@ namespace paxos {
 
 namespace wire = ::isochron::paxos;
 
+namespace {
+
+constexpr size_t kSliceBytesMin = 4 << 10;
+// Folds and large transactions make smaller files than this.
+constexpr size_t kWholeFileBytesMax = 16 << 20;
+
+}  // namespace
+
 struct SnapshotShelf::Given {
   storage::GroupId group;
   runtime::NodeId asker;
   Slot slot;
   storage::SnapshotReader reader;
   bool reading = false;
+  // The chunk of which slices are yet to be sent, or nothing, and its token.
+  std::string chunk = {};
+  std::string token = {};
 };
 
 SnapshotShelf::SnapshotShelf(GroupHome* home) : home_(*home) {}
@@ -46,22 +58,44 @@ runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> SnapshotShelf::Serve(
   if (given == nullptr || given->group != storage::GroupId(request.group())) {
     co_return absl::NotFoundError(absl::StrCat("there is no snapshot ", request.snapshot()));
   }
-  // Refuse a retry that arrives while the first call is still reading.
-  if (std::exchange(given->reading, true)) co_return absl::UnavailableError("it is being read");
-  given->reader.Used(runtime::Executor::Current().Now());
-  absl::StatusOr<std::string> chunk = co_await runtime::RunBlocking(
-      &home_.world().blocking(),
-      [given, token = request.resume_token()] { return given->reader.ReadChunk(token); },
-      runtime::Blocks::kLong);
-  given->reading = false;
-  given->reader.Used(runtime::Executor::Current().Now());
-  CO_RETURN_IF_ERROR(chunk.status());
+  CO_RETURN_IF_ERROR(co_await ReadChunk(given, request.resume_token()));
+  if (request.offset() >= given->chunk.size()) {
+    co_return absl::InvalidArgumentError("the chunk of the snapshot ends before that offset");
+  }
+  // A file travels in slices, so that other messages get through between them.
+  const size_t slice = std::max(home_.options().snapshot_chunk_bytes_max, kSliceBytesMin);
+  const size_t left = given->chunk.size() - request.offset();
+  const bool goes_on = request.whole_files() && asker != home_.world().node() && left > 2 * slice;
   wire::FetchSnapshotReply reply;
   reply.set_snapshot(given->reader.id());
-  reply.set_chunk(*std::move(chunk));
+  if (goes_on) {
+    home_.world().experiments().Probe("paxos.chunk_sliced");
+    reply.set_chunk(given->chunk.substr(request.offset(), slice));
+    reply.set_rest(left - slice);
+  } else {
+    reply.set_chunk(std::exchange(given->chunk, {}).substr(request.offset()));
+  }
   reply.set_next(given->reader.next_token());
   reply.set_applied(given->reader.applied());
   co_return reply;
+}
+
+runtime::Task<absl::Status> SnapshotShelf::ReadChunk(std::shared_ptr<Given> given,
+                                                     std::string token) {
+  // Refuse a retry that arrives while the first call is still reading.
+  if (given->reading) co_return absl::UnavailableError("it is being read");
+  given->reader.Used(runtime::Executor::Current().Now());
+  if (!given->chunk.empty() && given->token == token) co_return absl::OkStatus();
+  given->reading = true;
+  given->chunk.clear();
+  given->token = std::move(token);
+  absl::StatusOr<std::string> chunk = co_await runtime::RunBlocking(
+      &home_.world().blocking(), [given] { return given->reader.ReadChunk(given->token); },
+      runtime::Blocks::kLong);
+  given->reading = false;
+  given->reader.Used(runtime::Executor::Current().Now());
+  CO_ASSIGN_OR_RETURN(given->chunk, std::move(chunk));
+  co_return absl::OkStatus();
 }
 
 absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
@@ -88,7 +122,8 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
   ASSIGN_OR_RETURN(storage::SnapshotReader reader,
                    storage::SnapshotReader::Create(
                        std::move(view), state.keys, id,
-                       {.chunk_bytes_max = home_.options().snapshot_chunk_bytes_max}));
+                       {.chunk_bytes_max = home_.options().snapshot_chunk_bytes_max,
+                        .file_bytes_max = request.whole_files() ? kWholeFileBytesMax : 0}));
   if (request.witness()) {
     state.witness = true;
     reader.LeaveOutRows(EncodeAppliedState(state));

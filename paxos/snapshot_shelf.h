@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "paxos/group_home.h"
@@ -50,6 +51,8 @@ class SnapshotShelf {
 
   absl::StatusOr<std::shared_ptr<Given>> Begin(
       runtime::NodeId asker, const ::isochron::paxos::FetchSnapshotRequest& request);
+  // Reads a chunk into `given`, unless that has it already.
+  runtime::Task<absl::Status> ReadChunk(std::shared_ptr<Given> given, std::string token);
   // Makes room for a new snapshot, by dropping another if allowed. Returns false if there is none.
   bool MakeRoom(storage::GroupId group, runtime::NodeId asker);
   void DropUnused(Duration at_least);

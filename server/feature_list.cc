@@ -100,6 +100,8 @@ constexpr std::array kFeaturesOfLevel3 = {
     feature::kFollowingBlocks,
     feature::kDeferredLocks,
     feature::kLaggingFollowers,
+    feature::kWholeFiles,
+    feature::kStoreState,
     feature::kRowFiles,
     feature::kOutcomePages,
     feature::kColumnScans,

@@ -126,7 +126,9 @@ void Replica::Ask(const Moment& moment) {
   WakeBy(candidacy.ask_again_at);
   if (candidacy.canvassing) {
     for (const Member& member : configuration().members()) {
-      if (!member.voter || candidacy.canvassed.contains(member.replica)) continue;
+      // A witness may have been promoted since. It never stands, so only its refusal can tell.
+      const bool may_vote = member.voter || member.role == MemberRole::kWitness;
+      if (!may_vote || candidacy.canvassed.contains(member.replica)) continue;
       outbox_.Send(member.replica, Canvass{candidacy.ballot, chosen_through()});
     }
     return;

@@ -2,9 +2,12 @@
 // and that cold rows are folded.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/base/random.h"
 #include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 
@@ -101,6 +104,41 @@ TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {
   EXPECT_EQ(folded(3), 0);
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
   EXPECT_EQ(cluster.program(1)->Registers().at("k7"), "new");
+}
+
+TEST(FoldTest, ASnapshotKeepsItsFilesWhole) {
+  HostOptions options;
+  options.store.files = {.block_rows = 10, .folds = true, .cold_after = 3s, .fold_bytes_min = 100};
+  options.snapshot_chunk_bytes_max = 1 << 10;
+  Cluster cluster(5, 1, options);
+  cluster.CreateGroup(3);
+  const auto row_files = [&cluster](int node) {
+    return std::ranges::count_if(cluster.world(node).disk().Paths(), [](const std::string& path) {
+      return absl::EndsWith(path, ".rows");
+    });
+  };
+  const auto add = [&cluster](int node, runtime::Level level) {
+    cluster.world(node).level().Set(level);
+    const int leader = cluster.AwaitLeader();
+    const runtime::NodeId id(static_cast<uint32_t>(node));
+    return cluster.Await(leader, cluster.group(leader)->AddLearner(id))->ok() &&
+           cluster.AwaitEqual({1, node});
+  };
+  for (const int node : {1, 2, 3}) cluster.world(node).level().Set(runtime::Level::k4);
+  runtime::Random random(1);
+  for (int row = 0; row < 200; ++row) {
+    std::string value;
+    while (value.size() < 400) absl::StrAppend(&value, absl::Hex(random.Next()));
+    cluster.Put(absl::StrCat("k", row), value);
+  }
+  cluster.RunFor(6s);
+  cluster.Put("clock", "later");
+  cluster.RunFor(60s);
+  for (const int node : {1, 2, 3}) ASSERT_EQ(row_files(node), 1);
+  ASSERT_TRUE(add(4, runtime::Level::k4));
+  EXPECT_EQ(row_files(4), 1);
+  ASSERT_TRUE(add(5, runtime::Level::k3));
+  EXPECT_GT(row_files(5), 10) << "a node of release 0.3.0 cannot join slices";
 }
 
 }  // namespace

@@ -171,6 +171,24 @@ TEST(RolesTest, ALaggardBeyondTheBoundIsReportedAndGetsNoRowsFromTheWitness) {
   EXPECT_EQ(cluster.program(laggard)->Registers()["k0"], std::string(100, 'c'));
 }
 
+TEST(RolesTest, AVoterThatCrashedCatchesUpFromANewWitness) {
+  RoleCluster cluster(3, {MemberRole::kFull, MemberRole::kFull});
+  const int leader = cluster.AwaitLeader();
+  const int follower = 3 - leader;
+  cluster.Put("k0", "before the witness");
+  ASSERT_EQ(cluster.Add(3, MemberRole::kWitness), absl::OkStatus());
+  ASSERT_FALSE(cluster.group(follower)->replica().configuration().IsVoter(ReplicaId(3)))
+      << "the follower has yet to hear of the promotion";
+  ASSERT_EQ(cluster.Snapshots(3), 1);
+  cluster.world(follower).Crash();
+  cluster.Put("k1", "after the crash");
+  cluster.world(leader).Crash();
+  cluster.world(follower).Restart();
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.Leader() == follower; })) << cluster.Describe();
+  cluster.Put("k2", "at the new leader");
+  EXPECT_THAT(cluster.program(follower)->Registers(), SizeIs(3));
+}
+
 TEST(RolesTest, ANodeChangesItsRoleByLeavingAndJoining) {
   using enum MemberRole;
   RoleCluster cluster(3, {kFull, kFull});

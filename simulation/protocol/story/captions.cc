@@ -220,6 +220,7 @@ const char* MeaningOfCall(absl::string_view name) {
        {"Offer", "A shard is asked to give its keys to its neighbour."},
        {"FetchChosen", "A replica that lags asks for the chosen values that it lacks."},
        {"FetchSnapshot", "A replica asks for the group's state, because the log is too short."},
+       {"StoreState", "A new witness asks a voter to make its state durable."},
        {"Join", "A node asks to become a member."},
        {"Announce", "A schema change tells a node to stop trusting its cached catalog."},
        {"Settle", "A schema change tells a node its outcome."},

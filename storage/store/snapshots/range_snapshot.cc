@@ -219,9 +219,9 @@ absl::StatusOr<std::string> SnapshotReader::CollectFile(SnapshotChunk* chunk) {
   KeyRange keys = extents_[index]->Within({from, ""});
   ASSIGN_OR_RETURN(const auto file,
                    database.Judge(database.row_files().opener().Open(*extents_[index]->file)));
+  const size_t bytes_max = std::max(options_.chunk_bytes_max, options_.file_bytes_max);
   ASSIGN_OR_RETURN(const std::string copy,
-                   database.Judge(CopyFileRows(*file, database.file_options(),
-                                               options_.chunk_bytes_max, &keys)));
+                   database.Judge(CopyFileRows(*file, database.file_options(), bytes_max, &keys)));
   chunk->file = copy;
   if (keys.empty()) ++index;
   const bool full = index < extents_.size();

@@ -42,6 +42,9 @@ struct SnapshotChunk;
 struct SnapshotOptions {
   // A chunk ends with the entry that reaches this size, so a big row may make it bigger.
   size_t chunk_bytes_max = 1 << 20;
+  // A chunk with a file may have this size, if that is more. The rest of a larger file follows as
+  // another file.
+  size_t file_bytes_max = 0;
 };
 
 // Reads a snapshot. Its View pins disk space, so the owner should drop an idle reader. One thread
