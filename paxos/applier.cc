@@ -99,11 +99,15 @@ runtime::Task<absl::Status> Applier::Stop() {
   co_return absl::OkStatus();
 }
 
+void Applier::CheckpointSoon() {
+  checkpoint_due_ = true;
+  Wake();
+  Hurry();
+}
+
 bool Applier::Pause(Slot slot) {
   if (!current() || running_ || paused_ || state_.slot < slot || checkpoint_ < state_.slot) {
-    checkpoint_due_ = true;
-    Wake();
-    Hurry();
+    CheckpointSoon();
     return false;
   }
   paused_ = true;

@@ -105,6 +105,8 @@ class Applier {
   Slot applied() const { return state_.slot; }
   // The last checkpoint's slot. Later slots are replayed from the log after a crash.
   Slot checkpoint() const { return checkpoint_; }
+  // Applies what is chosen and writes a checkpoint, without the usual delays.
+  void CheckpointSoon();
   // The groups most recently split off this one. A lagging node may still have to create them.
   const std::vector<Child>& children() const { return children_; }
 

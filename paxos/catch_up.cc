@@ -126,6 +126,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchSliceAgain(Group* group, Nod
 Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId node,
                                                           wire::FetchSnapshotReply reply,
                                                           std::string token) {
+  constexpr uint64_t kReservedBytes = 32 << 20;
   GroupHome& home = group->home();
   std::string chunk;
   do {
@@ -134,6 +135,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
           reply, co_await FetchSliceAgain(group, node, reply.snapshot(), token, chunk.size()));
     }
     if (reply.chunk().empty()) co_return absl::DataLossError("a snapshot has an empty chunk");
+    if (chunk.empty()) chunk.reserve(reply.chunk().size() + std::min(reply.rest(), kReservedBytes));
     chunk += reply.chunk();
     home.instruments().snapshot_bytes.Add(reply.chunk().size());
     CO_RETURN_IF_ERROR(
@@ -199,23 +201,25 @@ Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* g
   co_return co_await storage::SnapshotInstaller::Begin(home.store(), group->id(), keys, snapshot);
 }
 
-// PX-WITNESS-LOG: a witness has no entry at or below its snapshot. So each voter with rows first
-// makes its own state durable through that slot. One that does not answer lags anyway.
-Task<absl::Status> LetVotersStore(Group* group, Slot through) {
+// PX-WITNESS-LOG: a witness has no entry at or below its snapshot. So before a new one can be
+// promoted, it asks the full members to make their state durable through that slot. It does not
+// wait for those that fail, because the group may need the witness to replace them.
+Task<void> LetVotersStore(Group* group, AppliedState snapshot) {
   GroupHome& home = group->home();
-  if (!home.world().level().Allows(runtime::feature::kStoreState)) co_return absl::OkStatus();
+  if (!group->witness() || snapshot.configuration.IsVoter(group->replica().self()) ||
+      !home.world().level().Allows(runtime::feature::kStoreState)) {
+    co_return;
+  }
   wire::StoreStateRequest request;
   request.set_group(group->id().value());
-  request.set_through(through.value());
-  const std::vector<Member> members = group->replica().configuration().members();
-  for (const Member& member : members) {
-    if (!member.may_lead()) continue;
-    const absl::StatusOr<wire::StoreStateReply> stored =
-        co_await CallReplica(&home.world().network(), kStoreState, member.node, request,
-                             2 * home.options().call_timeout);
-    if (absl::IsCancelled(stored.status())) co_return stored.status();
+  request.set_through(snapshot.slot.value());
+  std::vector<Task<absl::StatusOr<wire::StoreStateReply>>> calls;
+  for (const Member& member : snapshot.configuration.members()) {
+    if (member.role != MemberRole::kFull) continue;
+    calls.push_back(CallReplica(&home.world().network(), kStoreState, member.node, request,
+                                home.options().call_timeout));
   }
-  co_return absl::OkStatus();
+  co_await runtime::WhenAll(std::move(calls));
 }
 
 // Installs a snapshot from `node` and returns its id. The caller must release it.
@@ -230,7 +234,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
     co_await ReleaseSnapshot(group, node, reply.snapshot());
     co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");
   }
-  if (group->witness()) CO_RETURN_IF_ERROR(co_await LetVotersStore(group, state.slot));
+  co_await LetVotersStore(group, state);
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
       co_await Begin(group, state.keys, reply.snapshot(), had_state);
   if (!begun.ok()) {

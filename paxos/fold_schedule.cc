@@ -9,10 +9,15 @@ namespace {
 constexpr uint64_t kFoldChangedShare = 8;
 constexpr int kFoldPatience = 10;
 constexpr int kFoldDoublingsMax = 16;
-// Even a group without changes has this number of passes while garbage becomes overdue.
-constexpr int kPassesUntilOverdue = 4;
+// A pass that erases comes at least this share of its period after a start or another pass.
+constexpr int kErasePauseShare = 16;
 
 }  // namespace
+
+bool FoldSchedule::IsErasingDue(runtime::MonotonicTime now,
+                                const storage::RowFileOptions& options) const {
+  return options.erase_period && (!erased_at_ || now - *erased_at_ >= *options.erase_period);
+}
 
 bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptions& options,
                          bool short_of_space) const {
@@ -20,7 +25,8 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
   const runtime::Duration since = now - passed_at_;
   // A deletion frees its space only when its file is rewritten.
   if (short_of_space && changes_ > 0) return true;
-  if (options.overdue_after && since >= *options.overdue_after / kPassesUntilOverdue) return true;
+  const runtime::Duration pause = options.erase_period.value_or(since) / kErasePauseShare;
+  if (IsErasingDue(now, options) && since >= pause) return true;
   if (since < options.cold_after) return false;
   if (short_of_space) return true;
   if (changes_ > 0) {
@@ -30,9 +36,11 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
 }
 
 std::optional<storage::KeyRange> FoldSchedule::NextRange(runtime::MonotonicTime now,
+                                                         const storage::RowFileOptions& options,
                                                          const storage::KeySet& keys) {
   if (!rest_) {
     rest_ = keys;
+    erasing_since_ = IsErasingDue(now, options) ? std::optional(now) : std::nullopt;
     idle_passes_ = std::exchange(changes_, 0) > 0 ? 0 : idle_passes_ + 1;
     examined_ = 0;
     waiting_ = false;
@@ -41,6 +49,7 @@ std::optional<storage::KeyRange> FoldSchedule::NextRange(runtime::MonotonicTime 
   if (!rest_->empty()) return (*rest_)[0];
   rest_.reset();
   passed_at_ = now;
+  if (erasing_since_) erased_at_ = erasing_since_;
   return std::nullopt;
 }
 

@@ -2,7 +2,8 @@
 //
 // A pass reads all that the group has in LevelDB. So it waits until the changes since the last pass
 // reach an eighth of that, or for ten times as long as a row needs to become cold. Without changes,
-// the pauses double while versions still wait.
+// the pauses double while versions still wait. With RowFileOptions::erase_period, the first pass and
+// one in each such period *erase*: they rewrite every file that has garbage.
 //
 // Place:       a plain value in GarbageCollector.
 #ifndef PAXOS_FOLD_SCHEDULE_H_
@@ -31,15 +32,22 @@ class FoldSchedule {
 
   // Returns the range of the next step, and begins a pass if none is under way. Nullopt ends it.
   std::optional<storage::KeyRange> NextRange(runtime::MonotonicTime now,
+                                             const storage::RowFileOptions& options,
                                              const storage::KeySet& keys);
+  bool erases() const { return erasing_since_.has_value(); }
   void Stepped(const storage::KeyRange& range, const storage::FoldStep& step);
   // Gives the pass up. The next one comes after a pause.
   void Failed(runtime::MonotonicTime now);
 
  private:
+  bool IsErasingDue(runtime::MonotonicTime now, const storage::RowFileOptions& options) const;
+
   // The keys that the pass has yet to examine. Nullopt between passes.
   std::optional<storage::KeySet> rest_;
   runtime::MonotonicTime passed_at_;
+  // The start of the pass that is erasing, and of the last one that has erased.
+  std::optional<runtime::MonotonicTime> erasing_since_;
+  std::optional<runtime::MonotonicTime> erased_at_;
   uint64_t changes_ = 0;  // Since the last pass began.
   // The sums of the last pass.
   uint64_t examined_ = 0;

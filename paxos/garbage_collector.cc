@@ -22,6 +22,7 @@ namespace {
 constexpr runtime::Threshold kWritesMax{64, 2};
 constexpr uint64_t kWorth = 8;
 constexpr Duration kPatience = std::chrono::minutes(10);
+constexpr int kPassesForAnErasure = 4;
 constexpr Duration kSettling = std::chrono::minutes(1);
 // On a full disk a pass also finds the dead ranges that the store has forgotten to compact.
 constexpr Duration kPatienceWhenShort = std::chrono::minutes(1);
@@ -87,10 +88,15 @@ bool GarbageCollector::IsWorthIt(Timestamp horizon) const {
     versions += writes.versions;
   }
   if (IsShortOfSpace()) return versions > 0 || runtime::Now() - passed_at_ >= kPatienceWhenShort;
-  // A fold drops only what lies below the horizon of the last pass.
-  const Duration deadline = home_.options().store.files.overdue_after.value_or(Duration::max());
+  // A fold erases only what lies below the horizon of the last pass. The oldest writes may be
+  // partly below the present one.
+  const std::optional<Duration>& period = home_.options().store.files.erase_period;
+  if (period && !writes_.empty() && horizon > passed_horizon_ &&
+      runtime::Now() - passed_at_ >= *period / kPassesForAnErasure) {
+    return true;
+  }
   return versions > 0 && (versions >= entries_ / kWorth ||
-                          runtime::Now() - passed_at_ >= std::min(kPatience, deadline / 4));
+                          runtime::Executor::Current().Now() - passed_at_ >= kPatience);
 }
 
 bool GarbageCollector::Settles(const storage::KeySet& keys) {
@@ -127,6 +133,7 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
   // Treat the unknown earlier writes as one large write at the newest version's timestamp.
   if (!knew_all && pass->newest > horizon) Wrote(~uint32_t{0}, pass->newest);
   entries_ = pass->examined;
+  passed_horizon_ = horizon;
   passed_at_ = runtime::Executor::Current().Now();
   while (!writes_.empty() && writes_.front().last <= horizon) {
     folds_.Changed(writes_.front().versions);
@@ -167,13 +174,15 @@ Task<absl::Status> GarbageCollector::Fold(Timestamp horizon, Timestamp settled,
   uint64_t examined = 0;
   for (int steps = 0; steps < kFoldStepsMax && examined < kFoldExaminedMax && IsFoldDue();
        ++steps) {
-    const std::optional<storage::KeyRange> range = folds_.NextRange(runtime::Now(), keys);
+    const std::optional<storage::KeyRange> range =
+        folds_.NextRange(runtime::Now(), home_.store()->file_options(), keys);
     if (!range) break;
     storage::FoldRequest request{.range = *range,
                                  .horizon = horizon,
                                  .settled = settled,
                                  .now = home_.Now().now.earliest,
-                                 .stopped = [this] { return stopped_; }};
+                                 .stopped = [this] { return stopped_; },
+                                 .erases = folds_.erases()};
     const absl::StatusOr<storage::FoldStep> step =
         co_await home_.store()->Fold(group_, std::move(request));
     if (!step.ok()) {

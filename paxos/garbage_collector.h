@@ -5,6 +5,7 @@
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
 //              It therefore waits until the writes reach an eighth of the entries, or for ten
 //              minutes. On a full disk it waits for no amount, and runs at least once a minute.
+//              With an erase period, it runs four times in each while writes are above the horizon.
 // New rows:    after a start, snapshot, split or merge the amount of garbage is unknown, and a scan
 //              would slow down the shard changes in progress. For one minute, only small or growing
 //              groups are scanned.
@@ -85,6 +86,7 @@ class GarbageCollector {
   std::optional<uint64_t> came_with_bytes_;
   uint64_t entries_ = 0;  // The number of entries that the last pass examined.
   MonotonicTime passed_at_ = MonotonicTime::Min();
+  Timestamp passed_horizon_ = Timestamp::Min();
   FoldSchedule folds_;
   bool stopped_ = false;
   runtime::Event idle_;

@@ -314,6 +314,7 @@ class Group final : private Applier::Listener {
   Slot applied() const { return applier_.applied(); }
   // The slot of the last checkpoint; see Applier.
   Slot checkpoint() const { return applier_.checkpoint(); }
+  void CheckpointSoon() { applier_.CheckpointSoon(); }
   // Whether the state machine is restored and has finished any replay.
   bool current() const { return !ended_ && applier_.current(); }
   // The keys that the group owns in the local store; nullopt if it has no state.

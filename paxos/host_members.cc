@@ -263,12 +263,13 @@ Task<absl::StatusOr<wire::StoreStateReply>> Host::Core::ServeStoreState(
     wire::StoreStateRequest request) {
   const GroupId id(request.group());
   CO_ASSIGN_OR_RETURN(const Slot through, DecodeSlot(request.through()));
-  const MonotonicTime end = runtime::Now() + options_.call_timeout + options_.checkpoint_pause;
+  const MonotonicTime end = runtime::Now() + options_.call_timeout;
   while (true) {
     const std::shared_ptr<Group> group = FindGroup(id);
     if (group == nullptr || !group->current()) co_return NoSuchGroup(id);
     if (group->checkpoint() >= through && store() != nullptr) break;
     if (runtime::Now() >= end) co_return NotNow(id, "this replica has not applied that slot");
+    group->CheckpointSoon();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCheckpointLook));
   }
   CO_RETURN_IF_ERROR(co_await store()->SyncApplied());

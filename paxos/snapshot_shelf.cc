@@ -10,6 +10,7 @@
 #include "paxos/records.h"
 #include "runtime/base/random.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
@@ -23,9 +24,9 @@ namespace wire = ::isochron::paxos;
 
 namespace {
 
-constexpr size_t kSliceBytesMin = 4 << 10;
+constexpr runtime::Threshold kSliceBytesMin{4 << 10, 256};
 // Folds and large transactions make smaller files than this.
-constexpr size_t kWholeFileBytesMax = 16 << 20;
+constexpr runtime::Threshold kWholeFileBytesMax{16 << 20, 2 << 10};
 
 }  // namespace
 
@@ -63,7 +64,7 @@ runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> SnapshotShelf::Serve(
     co_return absl::InvalidArgumentError("the chunk of the snapshot ends before that offset");
   }
   // A file travels in slices, so that other messages get through between them.
-  const size_t slice = std::max(home_.options().snapshot_chunk_bytes_max, kSliceBytesMin);
+  const size_t slice = std::max<size_t>(home_.options().snapshot_chunk_bytes_max, kSliceBytesMin);
   const size_t left = given->chunk.size() - request.offset();
   const bool goes_on = request.whole_files() && asker != home_.world().node() && left > 2 * slice;
   wire::FetchSnapshotReply reply;
@@ -73,7 +74,8 @@ runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> SnapshotShelf::Serve(
     reply.set_chunk(given->chunk.substr(request.offset(), slice));
     reply.set_rest(left - slice);
   } else {
-    reply.set_chunk(std::exchange(given->chunk, {}).substr(request.offset()));
+    given->chunk.erase(0, request.offset());
+    reply.set_chunk(std::exchange(given->chunk, {}));
   }
   reply.set_next(given->reader.next_token());
   reply.set_applied(given->reader.applied());
@@ -123,7 +125,7 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
                    storage::SnapshotReader::Create(
                        std::move(view), state.keys, id,
                        {.chunk_bytes_max = home_.options().snapshot_chunk_bytes_max,
-                        .file_bytes_max = request.whole_files() ? kWholeFileBytesMax : 0}));
+                        .file_bytes_max = request.whole_files() ? size_t{kWholeFileBytesMax} : 0}));
   if (request.witness()) {
     state.witness = true;
     reader.LeaveOutRows(EncodeAppliedState(state));

@@ -100,8 +100,6 @@ constexpr std::array kFeaturesOfLevel3 = {
     feature::kFollowingBlocks,
     feature::kDeferredLocks,
     feature::kLaggingFollowers,
-    feature::kWholeFiles,
-    feature::kStoreState,
     feature::kRowFiles,
     feature::kOutcomePages,
     feature::kColumnScans,
@@ -114,7 +112,7 @@ constexpr std::array kFeaturesOfLevel4 = {
     feature::kCheckFindings,        feature::kClusterTime,      feature::kMeasuredRecall,
     feature::kEntryBounds,          feature::kBarredLocalReads, feature::kSharedRowMarks,
     feature::kStripedNotifications, feature::kSpreadAuditRows,  feature::kSplitsIntoSets,
-    feature::kShardOrigins,
+    feature::kShardOrigins,         feature::kWholeFiles,       feature::kStoreState,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

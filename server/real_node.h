@@ -88,7 +88,7 @@ struct RealNodeOptions {
   int copy_rate = 60;
   // How long overwritten and deleted rows stay readable, in seconds.
   int keep_versions = 3600;
-  // The seconds after which such rows must have left the row files, or 0 for no deadline.
+  // The further seconds within which such rows leave the row files, or 0 for no deadline.
   int erase_after = 0;
   int keep_audit = 90;  // How long the audit trail keeps a record, in days.
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.

@@ -121,6 +121,7 @@ class StartCommand final : public Command {
   int Run() override;
 
  private:
+  void DescribeSizes();
   void DescribeModes();
   void DescribeSecurity();
   // Reads the --config file. Flags take precedence over its settings.
@@ -186,24 +187,10 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--keep-versions", &options_.keep_versions,
       "Seconds for which old row versions stay readable, unless SQL sets the retention");
   add("--erase-after", &options_.erase_after,
-      "Seconds within which deleted and overwritten rows leave the row files, unless history needs "
-      "them; 0: when they are a large share of a file");
+      "Seconds within which old row versions leave the row files, after they stop being readable; "
+      "0: when they are a large share of a file");
   add("--keep-audit", &options_.keep_audit, "Days for which the audit trail keeps a record");
-  add("--shard-loops", &options_.sizes.shard_loops,
-      "Number of event loops for shards, each with a log and a store; 0: one per two cores");
-  add("--sql-loops", &options_.sizes.sql_loops,
-      "Number of event loops for SQL sessions; 0: one per core");
-  add("--sql-memory", &options_.sizes.sql_memory,
-      "Limit on the memory of all statements together, in MB (default: 1024, or less in a small "
-      "container)");
-  add("--cache", &options_.sizes.cache,
-      "Size of the cache of stored rows, in MB (default: an eighth of the memory)");
-  add("--write-buffer", &options_.sizes.write_buffer,
-      "Size of each of a store's two write buffers, in MB; larger ones save compactions (default: "
-      "16 to 64, by the memory)");
-  add("--open-files", &options_.sizes.open_files,
-      "Number of table files that the node keeps open (default: 1000 to 50000, by the memory and "
-      "the limit on open files)");
+  DescribeSizes();
   add("--temporary", &options_.temporary,
       "Directory for the temporary files of statements (default: in the data directory)");
   add("--max-connections", &options_.max_connections,
@@ -227,6 +214,27 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
     start_->get_option(flag)->type_name("PATH");
   }
   return start_;
+}
+
+void StartCommand::DescribeSizes() {
+  const auto add = [this](const char* flag, auto* value, const char* what) {
+    start_->add_option(flag, *value, what)->capture_default_str();
+  };
+  add("--shard-loops", &options_.sizes.shard_loops,
+      "Number of event loops for shards, each with a log and a store; 0: one per two cores");
+  add("--sql-loops", &options_.sizes.sql_loops,
+      "Number of event loops for SQL sessions; 0: one per core");
+  add("--sql-memory", &options_.sizes.sql_memory,
+      "Limit on the memory of all statements together, in MB (default: 1024, or less in a small "
+      "container)");
+  add("--cache", &options_.sizes.cache,
+      "Size of the cache of stored rows, in MB (default: an eighth of the memory)");
+  add("--write-buffer", &options_.sizes.write_buffer,
+      "Size of each of a store's two write buffers, in MB; larger ones save compactions (default: "
+      "16 to 64, by the memory)");
+  add("--open-files", &options_.sizes.open_files,
+      "Number of table files that the node keeps open (default: 1000 to 50000, by the memory and "
+      "the limit on open files)");
 }
 
 void StartCommand::DescribeModes() {

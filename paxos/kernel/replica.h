@@ -249,7 +249,7 @@ class Replica {
   void AskWhetherMember(const Configuration& members);
   void StartCanvass(const Moment& moment);
   void StartPrepare(std::optional<Released> released, const Moment& moment);
-  // Sends Canvass or Prepare to the voters that have not agreed yet.
+  // Sends Canvass or Prepare to the voters that have not agreed yet. Witnesses get each Canvass.
   void Ask(const Moment& moment);
   // Whether the voters that have not refused still form a majority.
   bool CanWin() const;

@@ -30,9 +30,9 @@ struct RowFileOptions {
   bool folds = false;
   // A row is cold when it has not been written for this long.
   runtime::Duration cold_after = std::chrono::minutes(1);
-  // A row that was deleted or overwritten this long ago leaves its file as soon as it is garbage,
-  // however few others do. Without this deadline, only the share of garbage counts.
-  std::optional<runtime::Duration> overdue_after = std::nullopt;
+  // The interval of the passes that rewrite every file with garbage, however little it is. Without
+  // it, only the share of garbage counts.
+  std::optional<runtime::Duration> erase_period = std::nullopt;
   // Fewer cold rows than this stay in LevelDB.
   size_t fold_bytes_min = 256 << 10;
   // Folding makes files of about this size, and joins those below an eighth of it.

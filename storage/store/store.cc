@@ -394,8 +394,9 @@ Task<absl::Status> Store::WriteAs(ApplyBatch batch, Durability durability) {
 Task<absl::Status> Store::WriteBigAs(ApplyBatch batch, Durability durability) {
   const size_t of_others = options_.write_buffer_bytes / 2;
   const runtime::MonotonicTime end = runtime::Now() + kRoomWaitMax;
-  while (state_ == StoreState::kOpen && !database_->HasRoomFor(batch.bytes() + of_others) &&
-         runtime::Now() < end) {
+  // The files that the batch adopts do not enter a memtable.
+  const size_t bytes = batch.changes().ApproximateSize() + of_others;
+  while (state_ == StoreState::kOpen && !database_->HasRoomFor(bytes) && runtime::Now() < end) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRoomPause));
   }
   co_return co_await WriteAs(std::move(batch), durability);

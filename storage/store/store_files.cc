@@ -100,14 +100,11 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
   if (!MayFold()) co_return FoldStep();
   // Reads are refused only below the stored horizon, and replays end only below the caller's.
   const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
-  const std::optional<runtime::Duration>& deadline = options_.files.overdue_after;
-  const runtime::Timestamp overdue =
-      deadline ? EarlierBy(request.now, *deadline) : runtime::Timestamp::Min();
   const FoldRules rules{
       .horizon = horizon,
       .settled = request.settled,
       .cold = std::min(request.settled, EarlierBy(request.now, options_.files.cold_after)),
-      .overdue = short_of_space_ ? horizon : std::min(horizon, overdue),
+      .erases = request.erases,
       .makes_files = MakesFiles(),
       .short_of_space = short_of_space_};
   absl::StatusOr<FoldWork> work = co_await runtime::RunBlocking(

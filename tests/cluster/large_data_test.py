@@ -154,7 +154,7 @@ class LargeData(unittest.TestCase):
                             "FROM generate_series(1, 200000) i")
         deleted, overwritten, kept = (
             self.row(f"SELECT name FROM t WHERE id = {id}")[0] for id in (30_000, 170_000, 30_001))
-        until("the rows in files", lambda: self.files_have(deleted) and self.files_have(overwritten))
+        until("the rows in files", lambda: all(map(self.files_have, (deleted, overwritten))))
         self.cursor.execute("DELETE FROM t WHERE id = 30000")
         self.cursor.execute("UPDATE t SET name = 'nobody' WHERE id = 170000")
         until("the erasure", lambda: not self.files_have(deleted), every=1)

@@ -36,7 +36,7 @@ FIXED = {
         kVersionsPerBlock kWritesPerStrayMin
     """,
     "another option or threshold leads to the same code": """
-        bytes_max chunk_bytes_max heavy_stretch kDeadKeysPerPage kEntriesPerStep
+        bytes_max chunk_bytes_max file_bytes_max heavy_stretch kDeadKeysPerPage kEntriesPerStep
         kForgottenEntriesMax kLooseBytesMax kPackedBytesMax kRowBytesMax kScanBytesMax kScanRowsMax
         rows_max
     """,

@@ -106,6 +106,29 @@ TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {
   EXPECT_EQ(cluster.program(1)->Registers().at("k7"), "new");
 }
 
+TEST(FoldTest, ScatteredUpdatesRewriteAFileOnceInEachErasePeriod) {
+  HostOptions options;
+  options.store.files = {
+      .folds = true, .cold_after = 1s, .erase_period = 60s, .fold_bytes_min = 100};
+  Cluster cluster(1, 1, options);
+  cluster.CreateGroup(1);
+  cluster.world(1).level().Set(runtime::Level::k4);
+  const auto& folded =
+      cluster.world(1).metrics().GetCounter("isochron_paxos_rows_folded_total", "", {});
+  constexpr int kFileRows = 400;
+  for (int row = 0; row < kFileRows; ++row) cluster.Put(absl::StrCat("k", row), "old");
+  cluster.RunFor(6s);
+  cluster.Put("clock", "later");
+  cluster.RunFor(20s);
+  const double before = folded.value();
+  ASSERT_GE(before, kFileRows);
+  for (int row = 0; row < 18; ++row) {
+    cluster.Put(absl::StrCat("k", row), "new");
+    cluster.RunFor(10s);
+  }
+  EXPECT_NEAR((folded.value() - before) / kFileRows, 3, 0.2);
+}
+
 TEST(FoldTest, ASnapshotKeepsItsFilesWhole) {
   HostOptions options;
   options.store.files = {.block_rows = 10, .folds = true, .cold_after = 3s, .fold_bytes_min = 100};
@@ -121,8 +144,7 @@ TEST(FoldTest, ASnapshotKeepsItsFilesWhole) {
     cluster.world(node).level().Set(level);
     const int leader = cluster.AwaitLeader();
     const runtime::NodeId id(static_cast<uint32_t>(node));
-    return cluster.Await(leader, cluster.group(leader)->AddLearner(id))->ok() &&
-           cluster.AwaitEqual({1, node});
+    return cluster.Await(leader, cluster.group(leader)->AddLearner(id))->ok();
   };
   for (const int node : {1, 2, 3}) cluster.world(node).level().Set(runtime::Level::k4);
   runtime::Random random(1);
@@ -136,8 +158,18 @@ TEST(FoldTest, ASnapshotKeepsItsFilesWhole) {
   cluster.RunFor(60s);
   for (const int node : {1, 2, 3}) ASSERT_EQ(row_files(node), 1);
   ASSERT_TRUE(add(4, runtime::Level::k4));
+  // The new member crashes in the middle of the file.
+  ASSERT_TRUE(cluster.RunUntil([&cluster] {
+    auto& metrics = cluster.world(4).metrics();
+    return metrics.GetCounter("isochron_paxos_snapshot_bytes_total", "", {}).value() > 12'000;
+  }));
+  ASSERT_EQ(row_files(4), 0);
+  cluster.world(4).Crash();
+  cluster.world(4).Restart();
+  ASSERT_TRUE(cluster.AwaitEqual({1, 4}));
   EXPECT_EQ(row_files(4), 1);
   ASSERT_TRUE(add(5, runtime::Level::k3));
+  ASSERT_TRUE(cluster.AwaitEqual({1, 5}));
   EXPECT_GT(row_files(5), 10) << "a node of release 0.3.0 cannot join slices";
 }
 

@@ -68,7 +68,6 @@ RowFileOptions TinyFileOptions(runtime::Random* random) {
           .open_max = random->Chance(0.5) ? 1u : 1000u,
           .folds = random->Chance(0.8),
           .cold_after = runtime::Duration(random->Uniform(0, 30)),
-          .overdue_after = runtime::Duration(random->Uniform(0, 1000)),
           .fold_bytes_min = 100,
           .fold_bytes = static_cast<size_t>(random->Uniform(300, 6000))};
 }

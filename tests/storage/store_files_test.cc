@@ -36,7 +36,6 @@ class StoreFilesTest : public testing::Test {
                             .overlap_max = 3,
                             .folds = true,
                             .cold_after = 100ns,
-                            .overdue_after = 1ms,
                             .fold_bytes_min = 2000,
                             .fold_bytes = 64'000};
     Open();
@@ -75,6 +74,14 @@ class StoreFilesTest : public testing::Test {
               })
               .ok());
     const uint64_t folded = rig_.Fold({}, Timestamp(horizon), now).value();
+    rig_.RunFor(2s);
+    return folded;
+  }
+
+  // The same, and then a pass that erases. Returns the rows that this one has written.
+  uint64_t CollectAndErase(int64_t horizon) {
+    CHECK(CollectAndFold(horizon) == 0);
+    const uint64_t folded = rig_.Fold({}, Timestamp(horizon), kLater, kLater, true).value();
     rig_.RunFor(2s);
     return folded;
   }
@@ -213,16 +220,32 @@ TEST_F(StoreFilesTest, ATombstoneStaysUntilTheRowBelowItLeavesItsFile) {
   Put(700, 701, 6, "");
   EXPECT_EQ(CollectAndFold(10), 0u) << "one row is not worth a rewrite";
   EXPECT_EQ(Rows(), 1999u) << "PX-FILES: a deleted row is back";
-  // The horizon stands still in a group without writes, but the deadline comes.
-  EXPECT_EQ(CollectAndFold(10, kLater + 1us), 1999u) << "it is overdue";
+  EXPECT_EQ(CollectAndErase(10), 1999u);
   EXPECT_TRUE(rig_.NewView().Versions(KeyOf(700), kLater, 9).value().empty());
   EXPECT_EQ(FilesOnDisk(), 1);
 }
 
+TEST_F(StoreFilesTest, AnOldValueIsErasedAlthoughItsRowStaysHot) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  Put(700, 701, 6);
+  Put(700, 701, kLater.nanoseconds());
+  EXPECT_EQ(CollectAndErase(5), 0u) << "a read still needs it";
+  EXPECT_GE(CollectAndErase(10), 1999u);
+  EXPECT_EQ(rig_.NewView().Versions(KeyOf(700), kLater, 9).value().size(), 2u);
+  EXPECT_EQ(CollectAndErase(10), 0u) << "the file has no garbage now";
+}
+
+TEST_F(StoreFilesTest, ADeletedRowIsErasedBehindManyNewOnes) {
+  ASSERT_TRUE(Adopt(0, 40'000, 5, 2).ok());
+  ApplyBatch batch = rig_.NewBatch();
+  for (int row = 1; row < 2200; row += 2) batch.Put(KeyOf(row), Timestamp(6), "new");
+  batch.Delete(KeyOf(39'000), Timestamp(6));
+  ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  EXPECT_GE(CollectAndErase(10), 19'999u);
+  EXPECT_TRUE(rig_.NewView().Versions(KeyOf(39'000), kLater, 9).value().empty());
+}
+
 TEST_F(StoreFilesTest, WithoutADeadlineOnlyTheShareOfGarbageCounts) {
-  rig_.Close();
-  rig_.options().files.overdue_after.reset();
-  Open();
   ASSERT_TRUE(Adopt(0, 2000, 5).ok());
   Put(700, 710, 6, "");
   Put(900, 910, 6);
@@ -454,7 +477,7 @@ TEST_F(StoreFilesTest, ARowInPiecesStaysInLevelDbUntilItIsGarbage) {
   batch.PutPiece(KeyOf(250), Timestamp(6), 1, "pieces");
   batch.PutRowInPieces(KeyOf(250), Timestamp(6), 2);
   ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
-  ASSERT_EQ(CollectAndFold(20'000, kLater + 1us), 999u);
+  ASSERT_EQ(CollectAndErase(20'000), 999u);
   View view = rig_.NewView();
   CountedBlocks blocks;
   const auto count = [&blocks](absl::string_view, Timestamp, absl::string_view) {

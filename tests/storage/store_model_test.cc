@@ -135,7 +135,8 @@ class ModelRun {
     const KeyRange range = random_.Chance(0.7) ? KeyRange() : KeyRange{"\x01", "a\xfe"};
     std::optional<absl::Status> written;
     rig_.Spawn(WriteLater(NextBatch(), random_.Uniform(0ns, 2ms), &written));
-    const absl::StatusOr<uint64_t> folded = rig_.Fold(range, horizon_, Now(), Settled());
+    const absl::StatusOr<uint64_t> folded =
+        rig_.Fold(range, horizon_, Now(), Settled(), /*erases=*/random_.Chance(0.3));
     CHECK(rig_.universe().RunUntil([&] { return written.has_value(); }, 10s));
     if (!written->ok()) return written->ToString();
     model_.Apply(batches_.back());

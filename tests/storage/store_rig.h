@@ -105,11 +105,12 @@ class StoreRig {
   // Runs a pass of folding, and returns the number of rows that it wrote to files.
   absl::StatusOr<uint64_t> Fold(const KeyRange& range, runtime::Timestamp horizon,
                                 runtime::Timestamp now,
-                                runtime::Timestamp settled = runtime::Timestamp::Max()) {
+                                runtime::Timestamp settled = runtime::Timestamp::Max(),
+                                bool erases = false) {
     uint64_t folded = 0;
     for (std::optional<KeyRange> rest = range; rest.has_value();) {
       absl::StatusOr<FoldStep> step =
-          Run(store().Fold(kGroup, {*rest, horizon, std::min(now, settled), now}));
+          Run(store().Fold(kGroup, {*rest, horizon, std::min(now, settled), now, {}, erases}));
       if (!step.ok()) return step.status();
       folded += step->folded;
       rest = std::move(step->rest);

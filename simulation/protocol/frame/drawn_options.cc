@@ -17,7 +17,7 @@ storage::RowFileOptions DrawRowFileOptions(runtime::Random* random) {
           .open_max = OneOf<size_t>(random, {2, 1024}),
           .folds = random->Chance(0.6),
           .cold_after = OneOf<Duration>(random, {200ms, 2s}),
-          .overdue_after = OneOf<Duration>(random, {1s, 1h}),
+          .erase_period = OneOf<std::optional<Duration>>(random, {1s, std::nullopt}),
           .fold_bytes_min = OneOf<size_t>(random, {1, 300}),
           .fold_bytes = OneOf<size_t>(random, {1 << 10, 32 << 10})};
 }

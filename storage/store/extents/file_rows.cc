@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/world/blocking.h"
 #include "storage/files/row_file_builder.h"
 #include "storage/files/row_file_iterator.h"
 #include "storage/store/database.h"
@@ -159,6 +160,7 @@ absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptio
   size_t next = file.FindBlock(keys->start);
   const auto has_more = [&] { return next < blocks.size() && blocks[next].first_key < keys->end; };
   for (; has_more() && (builder.empty() || builder.bytes() < bytes_max); ++next) {
+    runtime::GiveWay();
     ASSIGN_OR_RETURN(const auto block, file.ReadBlock(next, BlockCaching::kLeave));
     if (LiesWithin(blocks[next], *keys)) {
       RETURN_IF_ERROR(builder.AddBlock(*block));

@@ -13,7 +13,8 @@ namespace storage {
 // Walks the extents of one layer. It waits in front of an extent until it is told to enter it.
 class MergedIterator::Cursor {
  public:
-  Cursor(const ExtentLayer* layer, const FileOpener* opener, BlockCaching caching, absl::Status* status)
+  Cursor(const ExtentLayer* layer, const FileOpener* opener, BlockCaching caching,
+         absl::Status* status)
       : layer_(*layer), opener_(*opener), caching_(caching), status_(*status) {}
 
   bool ended() const { return extent_ == nullptr || !status_.ok(); }

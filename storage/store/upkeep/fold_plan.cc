@@ -118,7 +118,12 @@ class FoldPlanner {
       const size_t size = key.size() + it->value().size();
       const auto kind = static_cast<VersionKind>(it->value().empty() ? 0 : it->value()[0]);
       size_t versions = 0;
-      for (; it->Valid() && it->key().starts_with(prefix); it->Next()) ++versions;
+      std::optional<runtime::Timestamp> at_horizon;  // The version that a read there finds.
+      for (; it->Valid() && it->key().starts_with(prefix); it->Next(), ++versions) {
+        const runtime::Timestamp at = TimestampOfDataKey({it->key().data(), it->key().size()});
+        if (!at_horizon && at <= rules_.horizon) at_horizon = at;
+      }
+      if (at_horizon && (rules_.erases || rules_.short_of_space)) NoteOverride({key, *at_horizon});
       plan_.examined += versions;
       if (plan_.examined % kEntriesBetweenPauses == 0) runtime::GiveWay();
       bytes += size;
@@ -146,7 +151,6 @@ class FoldPlanner {
       ends_file =
           ends_file || newest.key == file.keys.start || KeyAfter(newest.key) == file.keys.end;
     }
-    if (in_extent && newest.timestamp <= rules_.overdue) Note(newest, &overdue_);
     if (ends_file) return;
     if (may_be_copy && newest.timestamp <= rules_.settled) Note(newest, &copies_);
     const bool movable = kind == VersionKind::kRow && size <= kFileRowBytesMax;
@@ -163,6 +167,15 @@ class FoldPlanner {
       ++movable_;
       movable_bytes_ += size;
     }
+  }
+
+  // The files' other versions of this key may be garbage.
+  void NoteOverride(const Entry& entry) {
+    const auto has_key = [&entry](const ExtentLayer& one) { return one.At(entry.key) != nullptr; };
+    if (std::ranges::none_of(view_.extents().layers(), has_key)) return;
+    // A rewrite costs less than looking them all up.
+    is_overdue_ = is_overdue_ || (rules_.erases && overrides_.size() == kFoldLookupsMax);
+    Note(entry, &overrides_);
   }
 
   static void Note(const Entry& entry, std::vector<Entry>* list) {
@@ -239,7 +252,11 @@ class FoldPlanner {
       const runtime::Timestamp newest = extent->file->newest;
       if (clipped || overlaps || joins)
         (clipped || newest <= rules_.cold ? movable_ : plan_.hot) += rows;
-      is_overdue_ = is_overdue_ || ((clipped || overlaps) && newest <= rules_.overdue);
+      // The rest of a clipped file is garbage of any size. An overlap may have some.
+      const bool may_free = clipped || (overlaps && rules_.short_of_space);
+      const bool may_erase = rules_.erases && (clipped || overlaps);
+      is_overdue_ = is_overdue_ || (may_free && newest <= rules_.horizon) ||
+                    (may_erase && extent->file->oldest <= rules_.horizon);
     }
     return absl::OkStatus();
   }
@@ -257,10 +274,10 @@ class FoldPlanner {
     }
     plan_.rewrites = is_overdue_ || deletions_ * kFoldDeletedShare >= file_rows_ ||
                      (is_calm && gain * kFoldGainShare >= file_rows_);
-    for (size_t i = 0; i < overdue_.size() && !plan_.rewrites; ++i) {
-      ASSIGN_OR_RETURN(const InFiles found, LookUp(overdue_[i]));
-      // The older of two versions has been garbage since the newer one was written.
-      plan_.rewrites = found.oldest <= rules_.overdue;
+    for (size_t i = 0; i < overrides_.size() && !plan_.rewrites; ++i) {
+      ASSIGN_OR_RETURN(const InFiles found, LookUp(overrides_[i]));
+      // Of two versions at or below the horizon, the older one is garbage.
+      plan_.rewrites = found.oldest <= rules_.horizon;
     }
     for (size_t i = 0; i < copies_.size() && !plan_.rewrites && !passed_tombstones_; ++i) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(copies_[i]));
@@ -283,7 +300,7 @@ class FoldPlanner {
   uint64_t deletions_ = 0;  // The number of tombstones in extents, at or below the horizon.
   bool is_overdue_ = false;
   bool passed_tombstones_ = false;
-  std::vector<Entry> overdue_;
+  std::vector<Entry> overrides_;
   std::vector<Entry> copies_;  // Those that a file may have too.
   // The cold rows of which a file may have another version that reads need.
   uint64_t doubtful_ = 0;

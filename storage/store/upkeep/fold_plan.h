@@ -20,7 +20,7 @@ struct FoldRules {
   runtime::Timestamp horizon;   // Versions that no read at or above it needs are garbage.
   runtime::Timestamp settled;   // Versions above it may be written again, and stay in LevelDB.
   runtime::Timestamp cold;      // Rows at or below it may move into a file.
-  runtime::Timestamp overdue;   // Garbage must go if it has been garbage since then.
+  bool erases = false;          // Whether all garbage must leave the files.
   bool makes_files = false;     // Whether keys that lie in no extent may get a file.
   bool short_of_space = false;  // Only a step that frees space is then worth it.
 };

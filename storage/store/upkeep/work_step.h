@@ -31,6 +31,7 @@ struct FoldRequest {
   runtime::Timestamp now;
   // If it returns true, the step ends soon. Rows may then stay in LevelDB as well as in their file.
   std::function<bool()> stopped = {};
+  bool erases = false;  // Whether any garbage in a file is worth a rewrite.
 };
 
 struct FoldStep {
