@@ -1,5 +1,6 @@
 #include "simulation/protocol/frame/drawn_options.h"
 
+#include <optional>
 #include <utility>
 #include <vector>
 
