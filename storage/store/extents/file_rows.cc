@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/world/blocking.h"
 #include "storage/files/row_file_builder.h"
 #include "storage/files/row_file_iterator.h"
 #include "storage/store/database.h"
@@ -80,10 +81,10 @@ absl::Status CopyRowsOfBlock(const RowBlock& block, RowSpan span, RowFileBuilder
 absl::Status VisitFileVersions(View* view, absl::string_view key, runtime::Timestamp oldest,
                                runtime::Timestamp newest, BlockCaching caching,
                                absl::FunctionRef<void(FileRow)> visit) {
-  for (const Extents& layer : view->extents().layers()) {
-    const auto extent = ExtentSet::FirstAfter(layer, key);
-    if (extent == layer.end() || key < (*extent)->keys.start) continue;
-    const StoredFile& stored = *(*extent)->file;
+  for (const ExtentLayer& layer : view->extents().layers()) {
+    const Extent* const extent = layer.At(key);
+    if (extent == nullptr) continue;
+    const StoredFile& stored = *extent->file;
     if (stored.newest < oldest || stored.oldest > newest) continue;
     ASSIGN_OR_RETURN(const auto file, view->database().row_files().opener().Open(stored));
     ASSIGN_OR_RETURN(std::optional<FileRow> row, file->Get(key, caching));
@@ -159,6 +160,7 @@ absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptio
   size_t next = file.FindBlock(keys->start);
   const auto has_more = [&] { return next < blocks.size() && blocks[next].first_key < keys->end; };
   for (; has_more() && (builder.empty() || builder.bytes() < bytes_max); ++next) {
+    runtime::GiveWay();
     ASSIGN_OR_RETURN(const auto block, file.ReadBlock(next, BlockCaching::kLeave));
     if (LiesWithin(blocks[next], *keys)) {
       RETURN_IF_ERROR(builder.AddBlock(*block));
