@@ -21,7 +21,7 @@ add_floor(
           store/snapshots/snapshot_chunk.cc store/store.cc store/upkeep/store_compaction.cc
           store/stored_groups.cc store/stored_key.cc store/scans/stretch_finder.cc store/view.cc
           store/scans/version_scan.cc store/guards/whole_file.cc store/guards/write_chain.cc
-          work_reserve.cc
+          store/deleted_ranges.cc store/scans/tombstone_iterator.cc work_reserve.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb
            xxhash zstd)

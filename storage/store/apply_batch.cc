@@ -49,6 +49,13 @@ void ApplyBatch::Delete(absl::string_view key, runtime::Timestamp timestamp) {
   PutVersion(key, timestamp, VersionKind::kDeletion, {});
 }
 
+void ApplyBatch::DeleteRange(GroupId group, KeyRange keys, runtime::Timestamp timestamp) {
+  if (!has_rows_ || keys.empty()) return;
+  EditRanges({RangeEdit::Kind::kDelete, group, std::move(keys), timestamp});
+  ++versions_;
+  newest_ = std::max(newest_, timestamp);
+}
+
 absl::Status ApplyBatch::AdoptFile(std::string bytes, runtime::Timestamp committed) {
   if (!has_rows_) return absl::OkStatus();
   ASSIGN_OR_RETURN(UnplacedFile file, OpenUnplaced(std::move(bytes), committed));
@@ -106,6 +113,12 @@ void ApplyBatch::SetHorizon(GroupId group, runtime::Timestamp horizon) {
   PutStored(GroupKey(group), EncodeGroupRecord({horizon, std::nullopt}));
 }
 
+void ApplyBatch::InheritDeletedRanges(GroupId group, GroupId from, const KeySet& keys) {
+  for (const KeyRange& range : keys) {
+    EditRanges({.kind = RangeEdit::Kind::kInherit, .group = group, .keys = range, .from = from});
+  }
+}
+
 void ApplyBatch::Append(const ApplyBatch& other) {
   CHECK_EQ(epoch_, other.epoch_);
   changes_->Append(*other.changes_);
@@ -119,6 +132,7 @@ void ApplyBatch::Append(const ApplyBatch& other) {
   append(other.dead_, &dead_);
   append(other.adopted_ranges_, &adopted_ranges_);
   append(other.unplaced_, &unplaced_);
+  append(other.range_edits_, &range_edits_);
   // A later cut would not apply to the files that this batch adds.
   CHECK(other.file_edit_.cuts.empty());
   append(other.file_edit_.added, &file_edit_.added);

@@ -19,6 +19,7 @@
 #include <leveldb/write_batch.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -29,6 +30,7 @@
 #include "runtime/base/strong_id.h"
 #include "runtime/base/time.h"
 #include "storage/ids.h"
+#include "storage/key_set.h"
 #include "storage/store/extents/file_edit.h"
 #include "storage/store/key_list.h"
 #include "storage/store/stored_key.h"
@@ -42,6 +44,22 @@ using StoreEpoch = runtime::StrongId<struct StoreEpochTag, uint64_t>;
 struct DeadRange {
   KeyRange stored;
   size_t tombstones = 0;  // The number of entries that were deleted, if it is known.
+};
+
+// What a batch does to the deleted ranges of a group (deleted_ranges.h).
+struct RangeEdit {
+  enum class Kind : uint8_t {
+    kDelete,   // The keys are deleted at `at`.
+    kInherit,  // The group gets the deletions that the group `from` has of the keys.
+    kForget,   // The deletions of the keys up to `at` hide no version any more.
+    kReread,   // The batch replaces the group's state, which has the records.
+  };
+
+  Kind kind;
+  GroupId group;
+  KeyRange keys = {};
+  runtime::Timestamp at = {};
+  GroupId from = {};
 };
 
 class ApplyBatch {
@@ -59,6 +77,9 @@ class ApplyBatch {
   void PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp, uint32_t pieces);
   // Writes a tombstone for `key` at `timestamp`.
   void Delete(absl::string_view key, runtime::Timestamp timestamp);
+  // Deletes all keys of a range, with one record. Reads see what they would after a Delete() of
+  // each key that has a row. Only log replay may add a version at or below `timestamp` afterwards.
+  void DeleteRange(GroupId group, KeyRange keys, runtime::Timestamp timestamp);
   // Writes a version of each row of a row file (files/row_file.h), at `committed` unless the row
   // has its own timestamp. Reads see what they would after a Put() of each. It reads only the
   // index, and fails if that is malformed. The caller vouches for the rest (RowFile::Verify()).
@@ -73,6 +94,8 @@ class ApplyBatch {
   void SetApplied(GroupId group, absl::string_view applied);
   // Sets the horizon of a group that inherits rows, whose older versions may have been collected.
   void SetHorizon(GroupId group, runtime::Timestamp horizon);
+  // Gives such a group the deleted ranges that `from` has among those rows, also by this batch.
+  void InheritDeletedRanges(GroupId group, GroupId from, const KeySet& keys);
 
   // Tells the store that a range of stored keys is mostly deleted after this batch, so that it can
   // free the disk space, and drop LevelDB's tombstones.
@@ -85,7 +108,7 @@ class ApplyBatch {
   void Append(const ApplyBatch& other);
 
   StoreEpoch epoch() const { return epoch_; }
-  // The number of row versions, including tombstones and the rows of adopted files.
+  // The number of row versions, including tombstones, deleted ranges and the rows of adopted files.
   size_t versions() const { return versions_; }
   // The highest timestamp of those versions.
   runtime::Timestamp newest() const { return newest_; }
@@ -93,6 +116,7 @@ class ApplyBatch {
   const std::string& versioned_keys() const { return versioned_keys_.bytes(); }
   // For each adopted file, the range from its first key through its last.
   const std::vector<KeyRange>& adopted_ranges() const { return adopted_ranges_; }
+  const std::vector<RangeEdit>& range_edits() const { return range_edits_; }
   // The batch's size in memory.
   size_t bytes() const { return changes_->ApproximateSize() + unplaced_bytes_; }
   // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
@@ -102,6 +126,7 @@ class ApplyBatch {
   bool has_unplaced() const { return !unplaced_.empty(); }
   std::vector<UnplacedFile> TakeUnplaced();
   FileEdit& file_edit() { return file_edit_; }
+  void EditRanges(RangeEdit edit) { range_edits_.push_back(std::move(edit)); }
 
  private:
   void PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
@@ -119,6 +144,7 @@ class ApplyBatch {
   std::vector<UnplacedFile> unplaced_;
   size_t unplaced_bytes_ = 0;
   FileEdit file_edit_;
+  std::vector<RangeEdit> range_edits_;
   // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;
   std::string sealed_;

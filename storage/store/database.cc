@@ -240,12 +240,15 @@ absl::Status Database::Write(leveldb::WriteBatch* changes) { return WriteChanges
 absl::Status Database::Write(ApplyBatch* batch) {
   CHECK(!batch->has_unplaced());
   RETURN_IF_ERROR(Readable());
+  ASSIGN_OR_RETURN(const DeletedRangeBook::Edited ranges,
+                   Judge(deleted_ranges_.Edit(leveldb_.get(), batch)));
   const bool edits = row_files_->BeginEdit(batch->file_edit(), &batch->changes());
   if (edits && row_files_->current().number == 0) {
     batch->PutStored(MetaKey(kFormatName), FormatRecord(/*has_files=*/true, recorded_damage_));
   }
   RETURN_IF_ERROR(WriteChanges(&batch->changes(), batch->adopted_ranges()));
   if (edits) row_files_->EndEdit();
+  deleted_ranges_.Publish(ranges);
   return absl::OkStatus();
 }
 
@@ -321,10 +324,15 @@ absl::StatusOr<GroupRecord> Database::ReadGroupRecord(const leveldb::Snapshot* s
 absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, GroupId group,
                                        Installing installing) {
   RETURN_IF_ERROR(database->Readable());
+  std::shared_ptr<const DeletedRanges> deleted;
+  if (installing == Installing::kRefused) {
+    ASSIGN_OR_RETURN(deleted, database->DeletedRangesOf(group));
+  }
   const uint64_t writes_ended = database->dead_stretches_.writes_ended();
   RowFiles::Pinned pinned = database->row_files_->Pin(database->leveldb_.get());
   View view(database, pinned.snapshot, group);
   view.extents_ = std::move(pinned.current.extents);
+  view.deleted_ = std::move(deleted);
   view.writes_ = {.min = writes_ended, .max = database->dead_stretches_.writes_begun()};
   if (pinned.next.number > 0) {
     ASSIGN_OR_RETURN(const auto edition, database->ReadRecord(view.snapshot_, EditionKey()));

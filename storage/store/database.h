@@ -21,6 +21,7 @@
 #include "runtime/world/unsynced_logs.h"
 #include "storage/ids.h"
 #include "storage/store/apply_batch.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/guards/damage.h"
 #include "storage/store/guards/manifest_twins.h"
 #include "storage/store/guards/write_chain.h"
@@ -87,10 +88,16 @@ class Database {
   void Compact(const KeyRange& stored);
   uint64_t memtables() const { return leveldb_files_.created(); }
 
-  // Returns a view of the current state. kAllowed permits it even during a snapshot install.
+  // Returns a view of the current state. kAllowed permits it even during a snapshot install, and
+  // shows only what is stored, without the tombstones of deleted ranges.
   enum class Installing { kRefused, kAllowed };
   static absl::StatusOr<View> NewView(std::shared_ptr<Database> database, GroupId group,
                                       Installing installing);
+
+  // The group's deleted ranges, or null if it has none.
+  absl::StatusOr<std::shared_ptr<const DeletedRanges>> DeletedRangesOf(GroupId group) {
+    return Judge(deleted_ranges_.Of(leveldb_.get(), group));
+  }
 
   // The value of a stored key, verified.
   absl::StatusOr<std::optional<std::string>> ReadRecord(const leveldb::Snapshot* snapshot,
@@ -146,6 +153,7 @@ class Database {
   const std::unique_ptr<RowFiles> row_files_;
   WriteChain chain_;
   DeadStretches dead_stretches_;
+  DeletedRangeBook deleted_ranges_;
   Damage recorded_damage_;
   uint64_t log_bytes_dropped_ = 0;
   std::atomic<bool> damaged_{false};

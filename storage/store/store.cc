@@ -447,6 +447,28 @@ Task<absl::StatusOr<WorkStep>> Store::CollectGarbage(GroupId group, KeyRange ran
   co_return co_await FinishStep(std::move(done), /*must_write=*/raised);
 }
 
+bool Store::HasDeletedToErase(GroupId group, runtime::Timestamp horizon) const {
+  if (state_ != StoreState::kOpen) return false;
+  const auto ranges = database_->DeletedRangesOf(group);
+  return ranges.ok() && *ranges != nullptr && (*ranges)->oldest() <= horizon;
+}
+
+Task<absl::StatusOr<WorkStep>> Store::EraseDeleted(GroupId group, KeySet keys,
+                                                   runtime::Timestamp horizon) {
+  CO_ASSIGN_OR_RETURN(View view, NewView(group));
+  absl::StatusOr<RangeWork> done = co_await runtime::RunBlocking(
+      &world_.blocking(),
+      [view = std::move(view), keys = std::move(keys), horizon,
+       work = RangeWork(epoch_)]() mutable -> absl::StatusOr<RangeWork> {
+        RETURN_IF_ERROR(FindDeleted(&view, keys, horizon, &work));
+        return std::move(work);
+      },
+      runtime::Blocks::kLong);
+  const bool found = done.ok() && done->step.resume.has_value();
+  if (found && !done->batch.file_edit().empty()) world_.experiments().Probe("storage.files_erased");
+  co_return co_await FinishStep(std::move(done), /*must_write=*/found);
+}
+
 Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeySet keys, std::string resume) {
   if (resume.empty()) {
     ApplyBatch mark(epoch_);
@@ -473,7 +495,10 @@ Task<absl::StatusOr<WorkStep>> Store::DeleteStored(GroupId group, std::vector<Ke
       },
       runtime::Blocks::kLong);
   const bool ends_group = done.ok() && !done->step.resume.has_value() && group != GroupId();
-  if (ends_group) done->batch.changes().Delete(GroupKey(group));
+  if (ends_group) {
+    done->batch.changes().Delete(GroupKey(group));
+    done->batch.EditRanges({RangeEdit::Kind::kReread, group});
+  }
   co_return co_await FinishStep(std::move(done), ends_group);
 }
 

@@ -151,7 +151,14 @@ class Store {
   runtime::Task<absl::StatusOr<WorkStep>> CollectGarbage(GroupId group, KeyRange range,
                                                          runtime::Timestamp horizon,
                                                          std::string resume);
-  // Runs one step of folding (fold.h), in the same way. It does not raise the horizon. It must not
+  // Runs one step of erasing the versions of `keys` that a range's deletion at or below `horizon`
+  // hides (deleted_ranges.h). Repeat it until WorkStep::resume is nullopt. It raises the group's
+  // horizon to that deletion, and must not overlap the group's garbage collection or folding.
+  runtime::Task<absl::StatusOr<WorkStep>> EraseDeleted(GroupId group, KeySet keys,
+                                                       runtime::Timestamp horizon);
+  // Whether the group has such a deletion.
+  bool HasDeletedToErase(GroupId group, runtime::Timestamp horizon) const;
+  // Runs one step of folding (fold.h), like CollectGarbage(). It does not raise the horizon. It must not
   // overlap the group's garbage collection, its removal or an install.
   runtime::Task<absl::StatusOr<FoldStep>> Fold(GroupId group, FoldRequest request);
   // Whether Fold() can have anything to do.

@@ -3,6 +3,8 @@
 #include <leveldb/db.h>
 #include <leveldb/iterator.h>
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -10,12 +12,14 @@
 #include "runtime/base/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/extents/file_rows.h"
 #include "storage/store/extents/merged_iterator.h"
 #include "storage/store/extents/row_files.h"
 #include "storage/store/guards/key_order.h"
 #include "storage/store/scans/key_walk.h"
 #include "storage/store/scans/range_scan.h"
+#include "storage/store/scans/tombstone_iterator.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {
@@ -60,6 +64,8 @@ View::View(View&& other) noexcept
       iterator_(std::move(other.iterator_)),
       extents_(std::move(other.extents_)),
       merged_(std::move(other.merged_)),
+      deleted_(std::move(other.deleted_)),
+      tombstones_(std::move(other.tombstones_)),
       group_(other.group_),
       horizon_(other.horizon_),
       writes_(other.writes_),
@@ -73,6 +79,8 @@ View& View::operator=(View&& other) noexcept {
   iterator_ = std::move(other.iterator_);
   extents_ = std::move(other.extents_);
   merged_ = std::move(other.merged_);
+  deleted_ = std::move(other.deleted_);
+  tombstones_ = std::move(other.tombstones_);
   group_ = other.group_;
   horizon_ = other.horizon_;
   writes_ = other.writes_;
@@ -83,6 +91,8 @@ View& View::operator=(View&& other) noexcept {
 View::~View() { Release(); }
 
 void View::Release() {
+  tombstones_.reset();
+  deleted_.reset();
   merged_.reset();
   extents_.reset();
   iterator_.reset();
@@ -103,7 +113,26 @@ const ExtentSet& View::extents() const {
   return extents_ == nullptr ? *kNone : *extents_;
 }
 
+const DeletedRanges& View::deleted_ranges() const {
+  static const DeletedRanges* const kNone = new DeletedRanges();
+  return deleted_ == nullptr ? *kNone : *deleted_;
+}
+
+bool View::HasDeletedRange(const KeyRange& range, runtime::Timestamp at) const {
+  const auto is_in_force = [at](const DeletedRanges::Entry& one) { return one->times[0] <= at; };
+  return deleted_ != nullptr && std::ranges::any_of(deleted_->Overlapping(range), is_in_force);
+}
+
 absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, stored_iterator(caching));
+  if (deleted_ == nullptr) return it;
+  if (tombstones_ == nullptr) {
+    tombstones_ = std::make_unique<TombstoneIterator>(it, merged_.get(), deleted_.get());
+  }
+  return tombstones_.get();
+}
+
+absl::StatusOr<leveldb::Iterator*> View::stored_iterator(Caching caching) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(caching));
   if (extents_ == nullptr) return it;
   if (merged_ == nullptr) {
@@ -131,6 +160,7 @@ absl::Status View::IteratorStatus() {
   if (merged_ != nullptr) status.Update(merged_->file_status());
   if (status.ok()) return status;
   // An iterator never forgets an error, though the disk may have recovered.
+  tombstones_.reset();
   merged_.reset();
   iterator_.reset();
   return database_->Judge(std::move(status));
@@ -149,6 +179,10 @@ absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
     ASSIGN_OR_RETURN(newest, CurrentVersion(*it, key));
   }
   if (extents_ != nullptr) RETURN_IF_ERROR(FindInFiles(key, at, &newest));
+  if (deleted_ == nullptr || !newest || !newest->value) return newest;
+  const DeletedRange* const range = deleted_->Find(key);
+  const auto deleted = range == nullptr ? std::nullopt : range->FirstBetween(newest->timestamp, at);
+  if (deleted) newest = Version{*deleted, std::nullopt};
   return newest;
 }
 

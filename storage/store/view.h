@@ -7,6 +7,7 @@
 //              its key and timestamp (PX-CHECKSUM). A mismatch returns DATA_LOSS and marks the
 //              store as damaged.
 // Row files:   a view keeps the files that belong to its snapshot. No read shows where a row lies.
+// Deletions:   a deleted range shows as a tombstone for each of its rows (deleted_ranges.h).
 // Horizon:     reads at a timestamp below the group's horizon are refused as OUT_OF_RANGE: versions
 //              that they need may have been collected. The newest version can always be read.
 // Cost:        cheap to create, and movable. It pins disk space, so do not keep it long. After the
@@ -40,8 +41,10 @@ class Snapshot;
 namespace storage {
 
 class Database;
+class DeletedRanges;
 class ExtentSet;
 class MergedIterator;
+class TombstoneIterator;
 
 // A row's value and the timestamp at which it was written.
 struct Cell {
@@ -150,9 +153,14 @@ class View {
   Writes writes() const { return writes_; }
   enum class Caching { kFill, kLeave };
   absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
-  // The same without the rows of files. Moving either iterator moves the other.
+  // The same without the tombstones of deleted ranges, and also without the rows of files. Moving
+  // one of the three iterators moves the others.
+  absl::StatusOr<leveldb::Iterator*> stored_iterator(Caching caching);
   absl::StatusOr<leveldb::Iterator*> leveldb_iterator(Caching caching);
   const ExtentSet& extents() const;
+  const DeletedRanges& deleted_ranges() const;
+  // Whether some keys of `range` were deleted with their range, at or below `at`.
+  bool HasDeletedRange(const KeyRange& range, runtime::Timestamp at) const;
   // Returns the iterator's error, if any. Check it before using any result: LevelDB's iterators
   // silently skip a corrupt block.
   absl::Status IteratorStatus();
@@ -173,9 +181,11 @@ class View {
 
   std::shared_ptr<Database> database_;
   const leveldb::Snapshot* snapshot_ = nullptr;
-  std::unique_ptr<leveldb::Iterator> iterator_;  // Made by the first read that needs it.
-  std::shared_ptr<const ExtentSet> extents_;     // Null if the store has no files.
-  std::unique_ptr<MergedIterator> merged_;       // It uses the two above.
+  std::unique_ptr<leveldb::Iterator> iterator_;    // Made by the first read that needs it.
+  std::shared_ptr<const ExtentSet> extents_;       // Null if the store has no files.
+  std::unique_ptr<MergedIterator> merged_;         // It uses the two above.
+  std::shared_ptr<const DeletedRanges> deleted_;   // Null if the group has none.
+  std::unique_ptr<TombstoneIterator> tombstones_;  // It uses all four above.
   GroupId group_;
   runtime::Timestamp horizon_;
   Writes writes_;

@@ -26,6 +26,11 @@ EXEMPTIONS: List[Exemption] = [
         "reads on any thread share what they find, as they share LevelDB's cache",
     ),
     Exemption(
+        "storage/store/deleted_ranges.*",
+        {"lock"},
+        "a view on any thread takes the deleted ranges of its group",
+    ),
+    Exemption(
         "storage/store/extents/row_files.*",
         {"lock"},
         "a view on any thread takes LevelDB's snapshot and the list of files in one step",

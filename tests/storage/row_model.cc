@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/base/check.h"
 #include "runtime/base/status_macros.h"
 #include "storage/files/row_file_builder.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/extents/extent_set.h"
 #include "storage/store/scans/range_scan.h"
 #include "storage/store/scans/version_scan.h"
@@ -62,6 +64,10 @@ ModelBatch RandomFileBatch(runtime::Random* random, size_t value_bytes_max) {
   return batch;
 }
 
+ModelBatch RandomRangeBatch(runtime::Random* random) {
+  return {.rows = {}, .state = {}, .deleted = KeyRange{RandomKey(random), RandomKey(random)}};
+}
+
 RowFileOptions TinyFileOptions(runtime::Random* random) {
   return {.block_rows = static_cast<size_t>(random->Uniform(1, 24)),
           .overlap_max = static_cast<size_t>(random->Uniform(1, 6)),
@@ -87,6 +93,7 @@ ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group,
       apply.Delete(key, TimestampOfBatch(number));
     }
   }
+  if (batch.deleted) apply.DeleteRange(group, *batch.deleted, TimestampOfBatch(number));
   if (!file.empty()) CHECK(apply.AdoptFile(file.Finish(), TimestampOfBatch(number)).ok());
   for (const auto& [key, value] : batch.state) {
     if (value.has_value()) {
@@ -101,6 +108,10 @@ ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group,
 
 void RowModel::Apply(const ModelBatch& batch) {
   ++applied_;
+  for (auto& [key, versions] : rows_) {
+    if (!batch.deleted || !batch.deleted->Contains(key) || !versions.rbegin()->second) continue;
+    versions[TimestampOfBatch(applied_).nanoseconds()] = std::nullopt;
+  }
   for (const auto& [key, value] : batch.rows) {
     rows_[key][TimestampOfBatch(applied_).nanoseconds()] = value;
   }
@@ -269,7 +280,14 @@ absl::StatusOr<std::string> DifferenceOfVersions(View* view, const RowModel& mod
   ASSIGN_OR_RETURN(const std::vector<Version> found,
                    view->Versions(key, Timestamp::Max(), 1'000'000));
   const std::vector<Version> expected = model.Versions(key);
+  const DeletedRange* const range = view->deleted_ranges().Find(key);
   for (const Version& version : found) {
+    // A file may keep a row whose tombstone was garbage. A later range then deletes it once more.
+    if (range != nullptr && !version.value && version.timestamp <= view->horizon() &&
+        std::ranges::binary_search(range->times, version.timestamp) &&
+        !model.Get(key, version.timestamp)) {
+      continue;
+    }
     if (std::find(expected.begin(), expected.end(), version) == expected.end()) {
       return absl::StrCat("a version at ", version.timestamp.nanoseconds(), " was never written");
     }
@@ -293,7 +311,11 @@ absl::StatusOr<std::string> DifferenceOfKey(View* view, const RowModel& model, c
   if (cell != model.Get(key, at)) return absl::StrCat("a get at ", at.nanoseconds(), " differs");
   ASSIGN_OR_RETURN(const std::optional<Version> newest, view->Newest(key));
   const std::vector<Version> versions = model.Versions(key);
-  const bool collected = !newest.has_value() && !versions.empty() &&
+  // A range that is partly erased may show an earlier tombstone, which hides the same from reads.
+  const bool is_erased = newest.has_value() && !newest->value &&
+                         newest->timestamp <= view->horizon() &&
+                         view->deleted_ranges().Find(key) != nullptr;
+  const bool collected = (!newest.has_value() || is_erased) && !versions.empty() &&
                          !versions[0].value.has_value() && versions[0].timestamp <= view->horizon();
   if (!collected && newest != (versions.empty() ? std::nullopt : std::optional(versions[0]))) {
     return "the newest version differs";
@@ -310,7 +332,9 @@ absl::StatusOr<std::string> Difference(View* view, const RowModel& model, runtim
   }
   ASSIGN_OR_RETURN(const std::vector<StateEntry> entries, view->ScanState({}, 1'000'000));
   std::map<Key, std::string> state;
-  for (const StateEntry& entry : entries) state[entry.key] = entry.value;
+  for (const StateEntry& entry : entries) {
+    if (!absl::StartsWith(entry.key, kDeletedRangePrefix)) state[entry.key] = entry.value;
+  }
   if (state != model.state()) return "the state differs";
   for (int i = 0; i < 6; ++i) {
     ASSIGN_OR_RETURN(std::string different, DifferenceOfScan(view, model, random));
@@ -320,7 +344,8 @@ absl::StatusOr<std::string> Difference(View* view, const RowModel& model, runtim
     ASSIGN_OR_RETURN(std::string different, DifferenceOfKey(view, model, key, random));
     if (!different.empty()) return different;
   }
-  return view->extents().empty() ? std::string() : DifferenceOfChanges(view, model, random);
+  if (view->extents().empty() && view->deleted_ranges().all().empty()) return std::string();
+  return DifferenceOfChanges(view, model, random);
 }
 
 }  // namespace storage

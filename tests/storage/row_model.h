@@ -23,11 +23,14 @@ struct ModelBatch {
   std::map<Key, std::optional<std::string>> state;
   // If it is not 0, the batch adopts its puts as a row file, with this number of rows in a block.
   size_t block_rows = 0;
+  // A batch with a range deletes it, and has no rows.
+  std::optional<KeyRange> deleted = {};
 };
 
 ModelBatch RandomBatch(runtime::Random* random, size_t value_bytes_max);
 // A batch with a file, whose keys lie close together or all over.
 ModelBatch RandomFileBatch(runtime::Random* random, size_t value_bytes_max);
+ModelBatch RandomRangeBatch(runtime::Random* random);
 runtime::Timestamp TimestampOfBatch(uint64_t number);
 ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group, StoreEpoch epoch);
 

@@ -1,6 +1,6 @@
-// Tests the store against a model, with random batches, row files, garbage collection, folding, old
-// views, crashes and full disks. It must always hold the prefix of the batches that its applied
-// state names.
+// Tests the store against a model, with random batches, row files, deleted ranges, garbage
+// collection, folding, old views, crashes and full disks. It must always hold the prefix of the
+// batches that its applied state names.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,9 +24,11 @@ using namespace std::chrono_literals;
 
 class ModelRun {
  public:
-  ModelRun(uint64_t seed, bool with_files) : rig_(seed), random_(seed), with_files_(with_files) {}
+  ModelRun(uint64_t seed, bool with_files, bool with_ranges = false)
+      : rig_(seed), random_(seed), with_files_(with_files), with_ranges_(with_ranges) {}
 
   uint64_t folded() const { return folded_; }
+  uint64_t erased() const { return erased_; }
 
   std::string Run(int crashes) {
     for (int crash = 0; crash < crashes; ++crash) {
@@ -86,6 +88,7 @@ class ModelRun {
     const size_t small = with_files_ ? 40 : 300;
     const size_t large = with_files_ ? 1000 : 20'000;
     batches_.push_back(draw(&random_, random_.Chance(0.1) ? large : small));
+    if (with_ranges_ && random_.Chance(0.1)) batches_.back() = RandomRangeBatch(&random_);
     return ToApplyBatch(batches_.back(), batches_.size(), StoreRig::kGroup, rig_.store().epoch());
   }
 
@@ -119,11 +122,25 @@ class ModelRun {
     const auto last = static_cast<int64_t>(batches_.size()) * 10;
     const Timestamp horizon(random_.Uniform(last / 2, last));
     horizon_ = std::max(horizon_, horizon);
+    if (with_ranges_) {
+      if (const absl::Status erased = Erase(horizon); !erased.ok()) return erased.ToString();
+    }
     const absl::Status collected = rig_.RunSteps([&](std::string resume) {
       return rig_.store().CollectGarbage(StoreRig::kGroup, {}, horizon, std::move(resume));
     });
     if (!collected.ok()) return collected.ToString();
     return with_files_ && random_.Chance(0.7) ? Fold() : "";
+  }
+
+  // It may stop after any step.
+  absl::Status Erase(Timestamp horizon) {
+    while (rig_.store().HasDeletedToErase(StoreRig::kGroup, horizon) && random_.Chance(0.9)) {
+      const absl::StatusOr<WorkStep> step =
+          rig_.Run(rig_.store().EraseDeleted(StoreRig::kGroup, {}, horizon));
+      if (!step.ok()) return step.status();
+      erased_ += step->erased_bytes;
+    }
+    return absl::OkStatus();
   }
 
   Timestamp Settled() const { return TimestampOfBatch(model_.applied()); }
@@ -173,7 +190,9 @@ class ModelRun {
   StoreRig rig_;
   runtime::Random random_;
   const bool with_files_;
+  const bool with_ranges_;
   uint64_t folded_ = 0;
+  uint64_t erased_ = 0;
   std::vector<ModelBatch> batches_;  // All batches that may have been written.
   RowModel model_;                   // The result of the batches known to be written.
   uint64_t synced_ = 0;
@@ -200,6 +219,17 @@ TEST(RowFilesWalkTest, NoReadDependsOnWhereARowLies) {
     return wrong.empty() ? wrong : "PX-FILES: " + wrong;
   });
   EXPECT_GT(folded, 0u);
+}
+
+TEST(DeletedRangesWalkTest, ARangeReadsAsIfEachRowWereDeleted) {
+  uint64_t erased = 0;
+  tests::WalkSeeds(4, [&erased](uint64_t seed) {
+    ModelRun run(seed, /*with_files=*/seed % 4 != 0, /*with_ranges=*/true);
+    const std::string wrong = run.Run(6);
+    erased += run.erased();
+    return wrong.empty() ? wrong : "TX-DROP: " + wrong;
+  });
+  EXPECT_GT(erased, 0u);
 }
 
 }  // namespace

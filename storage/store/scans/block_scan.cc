@@ -361,7 +361,8 @@ class BlockScan {
 
 absl::StatusOr<ScanResult> VisitBlocks(View* view, const ScanRequest& request, BlockOrder order,
                                        BlockVisitor* blocks, RowVisitor rows) {
-  if (request.order == ScanOrder::kReverse || view->extents().empty()) {
+  if (request.order == ScanOrder::kReverse || view->extents().empty() ||
+      view->HasDeletedRange(request.range, request.at)) {
     return VisitRows(view, request, rows);
   }
   RETURN_IF_ERROR(view->CheckHorizon(request.at));

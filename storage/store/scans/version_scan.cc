@@ -10,7 +10,9 @@
 #include "runtime/base/threshold.h"
 #include "runtime/world/blocking.h"
 #include "storage/coding.h"
+#include "storage/key_set.h"
 #include "storage/store/database.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/view.h"
 
@@ -111,6 +113,31 @@ class VersionScan {
   size_t bytes_ = 0;
 };
 
+// Returns the query's first keys that were deleted as a range within its span of time.
+std::optional<KeyVersion> FindDeletedRange(const View& view, const VersionQuery& query,
+                                           runtime::Timestamp through) {
+  for (const KeyRange& range : query.ranges) {
+    for (const DeletedRanges::Entry& one : view.deleted_ranges().Overlapping(range)) {
+      const std::optional<runtime::Timestamp> deleted = one->FirstBetween(query.after, through);
+      if (!deleted) continue;
+      const KeyRange both = KeySet(range).Within(one->keys).span();
+      return KeyVersion{.key = both.start, .timestamp = *deleted, .end = both.end};
+    }
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<VersionPage> ScanVersionsByKey(View* view, const VersionQuery& query,
+                                              runtime::Timestamp through) {
+  for (const KeyRange& range : query.ranges) {
+    RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
+  }
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  absl::StatusOr<VersionPage> page = VersionScan(view, it, &query, through).Run();
+  RETURN_IF_ERROR(view->IteratorStatus());
+  return view->database().Judge(std::move(page));
+}
+
 }  // namespace
 
 VersionQuery VersionQuery::Within(const std::vector<KeyRange>& keys) const {
@@ -151,13 +178,20 @@ absl::StatusOr<VersionPage> ScanVersions(View* view, const VersionQuery& query,
   const bool wants_current = query.after == runtime::Timestamp::Min() && query.rows_max == 1 &&
                              query.first_key_through == through;
   RETURN_IF_ERROR(view->CheckHorizon(wants_current ? through : query.after));
-  for (const KeyRange& range : query.ranges) {
-    RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
+  const std::optional<KeyVersion> deleted =
+      query.whole_ranges ? FindDeletedRange(*view, query, through) : std::nullopt;
+  if (!deleted) return ScanVersionsByKey(view, query, through);
+  VersionPage page;
+  if (deleted->key != query.ranges.front().start) {
+    ASSIGN_OR_RETURN(page, ScanVersionsByKey(view, query.Within({{"", deleted->key}}), through));
   }
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
-  absl::StatusOr<VersionPage> page = VersionScan(view, it, &query, through).Run();
-  RETURN_IF_ERROR(view->IteratorStatus());
-  return view->database().Judge(std::move(page));
+  if (page.rest) {
+    page.ContinueAt(query, Key(page.rest->ranges.front().start));
+    return page;
+  }
+  page.versions.push_back(*deleted);
+  if (const Key end = deleted->end.value_or(""); !end.empty()) page.ContinueAt(query, end);
+  return page;
 }
 
 }  // namespace storage

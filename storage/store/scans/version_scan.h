@@ -26,6 +26,9 @@ struct VersionQuery {
   size_t bytes_max = 1 << 20;
   // Later versions of the key at which the first range starts were on earlier pages.
   runtime::Timestamp first_key_through = runtime::Timestamp::Max();
+  // A range that was deleted as a whole comes as one KeyVersion, in place of all versions of its
+  // keys. That is for a reader to whom those keys are of no more use (TX-DROP).
+  bool whole_ranges = false;
 
   // Returns the query for the keys that also lie in `keys`, which are sorted and disjoint.
   VersionQuery Within(const std::vector<KeyRange>& keys) const;
@@ -36,6 +39,7 @@ struct KeyVersion {
   runtime::Timestamp timestamp;
   std::optional<std::string> value = {};     // Nullopt is a deletion.
   std::optional<std::string> previous = {};  // The replaced row, if the query asks for it.
+  std::optional<Key> end = {};  // If set, all keys from `key` to before this one were deleted.
 
   size_t bytes() const {
     return key.size() + (value ? value->size() : 0) + (previous ? previous->size() : 0);

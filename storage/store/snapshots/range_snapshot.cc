@@ -104,6 +104,7 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
   Prepared prepared{
       ApplyBatch(expected.epoch), EncodeSnapshotPosition(chunk.end), expected.empty_until, {}};
   RETURN_IF_ERROR(ReplaceSpan(&view, chunk, &prepared.empty_until, &prepared.batch));
+  prepared.batch.EditRanges({RangeEdit::Kind::kReread, chunk.group});
   if (!chunk.file.empty()) {
     RETURN_IF_ERROR(prepared.batch.AdoptFile(std::string(chunk.file), kNoTimestamp));
   }

@@ -73,7 +73,7 @@ void RangeSurvey::MovePast(const Key& end) {
 
 absl::Status RangeSurvey::Walk(const Key& end, bool with_files) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it,
-                   with_files ? view_.iterator(View::Caching::kLeave)
+                   with_files ? view_.stored_iterator(View::Caching::kLeave)
                               : view_.leveldb_iterator(View::Caching::kLeave));
   const std::string stored_end = StoredData({"", end}).end;
   for (it->Seek(position_); it->Valid() && it->key().compare(stored_end) < 0; it->Next()) {

@@ -3,15 +3,20 @@
 #include <leveldb/iterator.h>
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 
 #include "absl/strings/match.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
+#include "runtime/world/blocking.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/extents/extent_set.h"
 #include "storage/store/extents/file_rows.h"
+#include "storage/store/extents/merged_iterator.h"
+#include "storage/store/extents/row_files.h"
 #include "storage/store/guards/key_order.h"
 #include "storage/store/scans/key_walk.h"
 #include "storage/store/stored_key.h"
@@ -23,6 +28,7 @@ namespace {
 constexpr runtime::Threshold kBytesPerStep{16 << 20, 512};
 // A range is worth compacting if one in this number of its bytes was deleted.
 constexpr size_t kDeadShare = 4;
+constexpr runtime::Threshold kCutsPerStep{256, 1};
 
 absl::string_view CurrentKey(const leveldb::Iterator& it) {
   return {it.key().data(), it.key().size()};
@@ -157,6 +163,98 @@ absl::Status RecordDeadStretchesOfStep(View* view, KeyRange range, const std::st
   return absl::OkStatus();
 }
 
+// One step of erasing the versions that the deletion of `keys` at `deleted` hides.
+class Erasure {
+ public:
+  Erasure(View* view, KeyRange keys, runtime::Timestamp deleted, RangeWork* work)
+      : view_(*view), keys_(std::move(keys)), deleted_(deleted), work_(*work) {}
+
+  absl::Status Run() {
+    if (deleted_ > view_.horizon()) work_.batch.SetHorizon(view_.group(), deleted_);
+    ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.leveldb_iterator(View::Caching::kLeave));
+    absl::Status walked = CutFiles(it);
+    const bool has_files = !work_.batch.file_edit().empty();
+    if (walked.ok() && !has_files) walked = DeleteEntries(it);
+    RETURN_IF_ERROR(view_.IteratorStatus());
+    RETURN_IF_ERROR(view_.database().Judge(walked));
+    if (has_files || !finished_) return absl::OkStatus();
+    work_.batch.EditRanges({RangeEdit::Kind::kForget, view_.group(), *finished_, deleted_});
+    if (work_.step.deleted < view_.database().dead_stretches().heavy()) return absl::OkStatus();
+    return RecordDeadStretchesOfStep(&view_, *finished_, "", "");
+  }
+
+ private:
+  absl::Status CutFiles(leveldb::Iterator* leveldb) {
+    std::vector<FileCut>& cuts = work_.batch.file_edit().cuts;
+    for (const std::shared_ptr<const Extent>& extent : view_.extents().Overlapping(keys_)) {
+      const StoredFile& file = *extent->file;
+      if (file.oldest > deleted_) continue;
+      cuts.push_back({extent->Within(keys_), file.number});
+      work_.step.erased_bytes += file.row_bytes;
+      if (file.newest > deleted_) return KeepLaterRows(leveldb, extent);
+      if (cuts.size() >= kCutsPerStep) break;
+    }
+    return absl::OkStatus();
+  }
+
+  // Moves the rows of an extent that were written after the deletion into LevelDB. A file seldom
+  // has any: its later rows are those of the keys around the range.
+  absl::Status KeepLaterRows(leveldb::Iterator* leveldb, std::shared_ptr<const Extent> extent) {
+    const KeyRange stored = StoredData(extent->Within(keys_));
+    const ExtentSet alone(Extents{std::move(extent)});
+    MergedIterator it(leveldb, &alone, &view_.database().row_files().opener(),
+                      BlockCaching::kLeave);
+    for (it.Seek(stored.start); it.Valid() && CurrentKey(it) < stored.end; it.Next()) {
+      if (++work_.step.examined % kEntriesPerStep == 0) runtime::GiveWay();
+      if (it.in_leveldb() || TimestampOfDataKey(CurrentKey(it)) <= deleted_) continue;
+      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(CurrentKey(it)));
+      ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(parts.prefix));
+      const leveldb::Slice sealed = it.value();
+      RETURN_IF_ERROR(it.file_status());
+      ASSIGN_OR_RETURN(const StoredVersion version,
+                       UnsealVersion(CurrentKey(it), {sealed.data(), sealed.size()}));
+      work_.batch.Put(key, parts.timestamp, version.row);
+    }
+    return it.file_status();
+  }
+
+  // A piece of a large row has the timestamp of its version, and goes with it.
+  absl::Status DeleteEntries(leveldb::Iterator* it) {
+    const KeyRange stored = StoredData(keys_);
+    std::string end = stored.end;
+    finished_ = keys_;
+    size_t bytes = 0;
+    for (it->Seek(stored.start); it->Valid() && CurrentKey(*it) < stored.end; it->Next()) {
+      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(CurrentKey(*it)));
+      if (++work_.step.examined > kEntriesPerStep || bytes > kBytesPerStep) {
+        ASSIGN_OR_RETURN(finished_->end, KeyOfDataPrefix(parts.prefix));
+        // The next step starts at the key's newest version. So this one must have got somewhere.
+        const bool is_first_key = finished_->end == keys_.start;
+        if (!is_first_key || work_.step.deleted > 0) {
+          if (is_first_key) finished_.reset();
+          end = it->key().ToString();
+          break;
+        }
+        finished_ = keys_;
+      }
+      const size_t size = it->key().size() + it->value().size();
+      bytes += size;
+      if (parts.timestamp > deleted_) continue;
+      work_.batch.changes().Delete(it->key());
+      ++work_.step.deleted;
+      work_.step.erased_bytes += size;
+    }
+    if (work_.step.deleted > 0) work_.batch.MarkDead({stored.start, end}, work_.step.deleted);
+    return absl::OkStatus();
+  }
+
+  View& view_;
+  const KeyRange keys_;
+  const runtime::Timestamp deleted_;
+  RangeWork& work_;
+  std::optional<KeyRange> finished_;  // The keys that have no hidden version after this step.
+};
+
 }  // namespace
 
 absl::Status RecordDeadStretches(View* view, const KeyRange& range) {
@@ -190,6 +288,22 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
                                      work->step.resume.value_or(""));
   }
   return view->database().Judge(walked);
+}
+
+absl::Status FindDeleted(View* view, const KeySet& keys, runtime::Timestamp horizon,
+                         RangeWork* work) {
+  for (const DeletedRanges::Entry& range : view->deleted_ranges().all()) {
+    if (range->times.front() > horizon) continue;
+    const KeySet own = keys.Within(range->keys);
+    // Damaged versions may read well again (PX-PASSING), and must then still be hidden.
+    if (!CheckAllRows(view->database().recorded_damage(), own).ok()) continue;
+    const runtime::Timestamp deleted = *std::prev(std::ranges::upper_bound(range->times, horizon));
+    work->step.resume = "";
+    if (!own.empty()) return Erasure(view, own[0], deleted, work).Run();
+    work->batch.EditRanges({RangeEdit::Kind::kForget, view->group(), range->keys, deleted});
+    break;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,

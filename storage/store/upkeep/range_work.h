@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "runtime/base/time.h"
 #include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/upkeep/work_step.h"
 #include "storage/store/view.h"
@@ -36,6 +37,13 @@ struct RangeWork {
 // above a row in a file is left to folding (fold.h).
 absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
                          const std::string& resume, RangeWork* work);
+
+// TX-DROP: erases a part of the first range that was deleted at or below `horizon`. It cuts the keys
+// out of the files without reading them, unless a file has later rows. It then deletes LevelDB's
+// older versions, and forgets the deletion of the keys that it has finished. So it needs no resume
+// position, and sets an empty one if it has found work. Outside `keys`, it only forgets.
+absl::Status FindDeleted(View* view, const KeySet& keys, runtime::Timestamp horizon,
+                         RangeWork* work);
 
 // TX-DEAD-KEYS: walks all keys of a range, and records the dead stretches among them. A read cannot
 // stop within a run of LevelDB's tombstones, so it must not be the first to find one.

@@ -17,6 +17,7 @@ struct WorkStep {
   std::optional<std::string> resume;
   uint64_t examined = 0;  // The number of entries examined.
   uint64_t deleted = 0;
+  uint64_t erased_bytes = 0;  // An estimate of the size of the rows erased from deleted ranges.
   // The highest timestamp among the versions that garbage collection examined.
   runtime::Timestamp newest = runtime::Timestamp::Min();
 };
