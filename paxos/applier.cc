@@ -456,6 +456,7 @@ absl::StatusOr<bool> Applier::AddBirth(const Birth& birth, const Child& child, T
   if (applied) return false;
   batch->Append(birth.state);
   batch->SetHorizon(birth.group, horizon);
+  batch->InheritDeletedRanges(birth.group, group_, birth.keys);
   batch->SetApplied(birth.group, EncodeAppliedState({.slot = Slot(0),
                                                      .timestamp = birth.timestamp,
                                                      .configuration = child.configuration,
@@ -525,6 +526,7 @@ absl::Status Applier::AddRowsOf(const Group& other, storage::ApplyBatch* batch) 
   ASSIGN_OR_RETURN(const storage::View own, home_.store()->NewView(group_));
   ASSIGN_OR_RETURN(const storage::View theirs, home_.store()->NewView(other.id()));
   batch->SetHorizon(group_, std::max(own.horizon(), theirs.horizon()));
+  batch->InheritDeletedRanges(group_, other.id(), other.applied_state().keys);
   batch->SetApplied(other.id(), EncodeAppliedState(WithoutRows(other.applied_state())));
   return absl::OkStatus();
 }

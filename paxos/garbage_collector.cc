@@ -102,8 +102,31 @@ bool GarbageCollector::Settles(const storage::KeySet& keys) {
   return bytes > kSmallBytes && bytes <= *came_with_bytes_ + much;
 }
 
+bool GarbageCollector::HasRangeToErase(Timestamp horizon) const {
+  const storage::Store* const store = home_.store();
+  return store != nullptr && store->HasDeletedToErase(group_, horizon);
+}
+
+Task<absl::Status> GarbageCollector::EraseRanges(Timestamp horizon, storage::KeySet keys) {
+  const Running running(this);
+  for (bool goes_on = true; !stopped_ && home_.store() != nullptr;) {
+    if (!goes_on) co_return absl::OkStatus();
+    CO_ASSIGN_OR_RETURN(const storage::WorkStep step,
+                        co_await home_.store()->EraseDeleted(group_, keys, horizon));
+    home_.instruments().collected.Add(static_cast<double>(step.deleted));
+    erased_bytes_ += step.erased_bytes;
+    // A file that also has other keys keeps its size until a fold rewrites it.
+    if (step.erased_bytes > 0) folds_.Changed(1 + step.deleted);
+    goes_on = step.resume.has_value();
+  }
+  co_return absl::UnavailableError("it was stopped");
+}
+
 Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest,
                                              storage::KeySet keys) {
+  if (idle_.is_set() && HasRangeToErase(horizon)) {
+    CO_RETURN_IF_ERROR(co_await EraseRanges(horizon, keys));
+  }
   if (!idle_.is_set() || !IsWorthIt(horizon) || Settles(keys)) co_return absl::OkStatus();
   if (!knows_all_) {
     storage::Store* const store = home_.store();

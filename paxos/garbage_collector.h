@@ -5,6 +5,8 @@
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
 //              It therefore waits until the writes reach an eighth of the entries, or for ten
 //              minutes. On a full disk it waits for no amount, and runs at least once a minute.
+// Ranges:      a range that was deleted as a whole is erased as soon as the horizon has passed that,
+//              without a pass (TX-DROP).
 // New rows:    after a start, snapshot, split or merge the amount of garbage is unknown, and a scan
 //              would slow down the shard changes in progress. For one minute, only small or growing
 //              groups are scanned.
@@ -45,8 +47,10 @@ class GarbageCollector {
   // the work.
   runtime::Task<absl::Status> Collect(Timestamp horizon, Timestamp newest, storage::KeySet keys);
 
-  // Whether Collect() could find enough garbage to justify a scan.
-  bool IsWorthIt(Timestamp horizon) const;
+  // Whether Collect() has a range to erase, or could find enough garbage to justify a scan.
+  bool HasWork(Timestamp horizon) const { return HasRangeToErase(horizon) || IsWorthIt(horizon); }
+  // An estimate of the size of the rows that have been erased from deleted ranges.
+  uint64_t erased_bytes() const { return erased_bytes_; }
 
   // Runs steps of folding until one has written a file, or for a bounded time. A later call goes on
   // with the pass. See storage::FoldRequest for the timestamps.
@@ -68,6 +72,9 @@ class GarbageCollector {
   };
 
   bool IsShortOfSpace() const;
+  bool IsWorthIt(Timestamp horizon) const;
+  bool HasRangeToErase(Timestamp horizon) const;
+  runtime::Task<absl::Status> EraseRanges(Timestamp horizon, storage::KeySet keys);
   // Whether to postpone the scan: the rows are new here, many, and have not grown much.
   bool Settles(const storage::KeySet& keys);
   // Runs one pass and returns the sum of its steps.
@@ -85,6 +92,7 @@ class GarbageCollector {
   std::optional<uint64_t> came_with_bytes_;
   uint64_t entries_ = 0;  // The number of entries that the last pass examined.
   MonotonicTime passed_at_ = MonotonicTime::Min();
+  uint64_t erased_bytes_ = 0;
   FoldSchedule folds_;
   bool stopped_ = false;
   runtime::Event idle_;

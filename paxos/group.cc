@@ -381,7 +381,7 @@ void Group::Installed(const AppliedState& state) {
 // --- Garbage collection and log truncation ---
 
 bool Group::MayHaveGarbage() const {
-  return !ended_ && applier_.current() && garbage_collector_.IsWorthIt(Horizon());
+  return !ended_ && applier_.current() && garbage_collector_.HasWork(Horizon());
 }
 
 runtime::Task<absl::Status> Group::CollectGarbage() {

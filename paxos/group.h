@@ -286,8 +286,9 @@ class Group final : private Applier::Listener {
   // The same for folding, of which each call does a bounded part.
   bool MayFoldRows() const;
   runtime::Task<absl::Status> FoldRows();
-  // Whether there may be enough garbage to justify a scan.
+  // Whether there is a deleted range to erase, or may be enough garbage to justify a scan.
   bool MayHaveGarbage() const;
+  uint64_t erased_bytes() const { return garbage_collector_.erased_bytes(); }
   // Stops the replica and fails all waiting calls. The object stays valid for its holders.
   runtime::Task<void> End();
 

@@ -5,7 +5,8 @@
 //              reopened, possibly with an earlier state. Between those calls, batches are applied
 //              one at a time in slot order, each slot once. LeadershipGained() and LeadershipLost()
 //              alternate.
-// Own state:   state keys that begin with 0xff are reserved for the group (records.h).
+// Own state:   state keys that begin with 0xff are reserved for the group (records.h), and those
+//              that begin with storage::kDeletedRangePrefix for the store.
 // Checkpoints: after a crash, the entries since the last checkpoint are applied again. A machine
 //              that reads no rows in Apply() may defer its other writes to the checkpoint, because
 //              replay rewrites the same rows.

@@ -34,6 +34,11 @@ txn::ShardMachine& MachineOf(paxos::Group* group) {
   return static_cast<txn::ShardMachine&>(group->state_machine());
 }
 
+// A range's deletion writes next to nothing, and the shard shrinks only when that is erased.
+uint64_t ChangedBytesOf(paxos::Group* group) {
+  return MachineOf(group).load().bytes_written() + group->erased_bytes();
+}
+
 }  // namespace
 
 ShardGauge::ShardGauge(runtime::World* world)
@@ -84,7 +89,7 @@ bool ShardGauge::IsOutdated(paxos::Group* group) const {
   if (size == sizes_.end()) return true;
   uint64_t bytes = 0;
   for (const RangeSize& range : size->second.ranges) bytes += range.bytes;
-  const uint64_t since = MachineOf(group).load().bytes_written() - size->second.written;
+  const uint64_t since = ChangedBytesOf(group) - size->second.written;
   return since > std::max(kBytesMin, bytes / kShare);
 }
 
@@ -107,8 +112,7 @@ Task<void> ShardGauge::Work() {
 
 Task<void> ShardGauge::Measure(std::shared_ptr<paxos::Group> group) {
   const bool all = IsOutdated(group.get());
-  Size size{.written = all ? MachineOf(group.get()).load().bytes_written()
-                           : sizes_.at(group->id()).written};
+  Size size{.written = all ? ChangedBytesOf(group.get()) : sizes_.at(group->id()).written};
   const storage::KeySet keys = MachineOf(group.get()).descriptor().keys;
   for (const storage::KeyRange& range : keys) {
     if (const RangeSize* const known = all ? nullptr : Find(group->id(), range)) {

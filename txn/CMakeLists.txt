@@ -34,7 +34,8 @@ add_floor(
           leader/merge_protocol.cc leader/outcome_log.cc
           leader/outcome_sender.cc leader/participant.cc leader/participant_at_once.cc
           leader/participant_keys.cc leader/participant_prepare.cc leader/participant_reclaim.cc
-          leader/proposed_commits.cc leader/read_requests.cc leader/replica_reads.cc
+          leader/proposed_commits.cc leader/range_deletion.cc leader/read_requests.cc
+          leader/replica_reads.cc
           leader/reshaping.cc leader/shard.cc leader/shard_server.cc leader/stager.cc
           shard/coarse_keys.cc shard/commands.cc shard/errors.cc shard/journal_reader.cc
           shard/key_journal.cc shard/outcome_records.cc shard/part.cc shard/refusal.cc

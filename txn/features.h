@@ -26,6 +26,7 @@ inline constexpr Feature kOutcomePages{Level::k3, "a page of outcomes"};
 
 // Release 0.4.0.
 inline constexpr Feature kSplitsIntoSets{Level::k4, "a split into two sets of ranges"};
+inline constexpr Feature kRangeDeletions{Level::k4, "the deletion of a range of keys"};
 
 }  // namespace runtime::feature
 

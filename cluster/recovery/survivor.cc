@@ -207,6 +207,8 @@ absl::StatusOr<bool> Survivor::Replay(const paxos::AcceptedEntry& accepted,
 void Survivor::NoteChange(const txn::ShardChange& change, SurvivingReplica* replica) {
   if (const auto* const prepared = std::get_if<txn::BecamePrepared>(&change)) {
     replica->prepared.emplace(prepared->transaction->id, prepared->transaction);
+  } else if (const auto* const deleted = std::get_if<txn::RangeDeleted>(&change)) {
+    deleted_.push_back(*deleted);
   } else if (const auto* const ended = std::get_if<txn::Ended>(&change)) {
     // The replay discards installed parts, so AddPrepared() must add them.
     if (ended->installing != nullptr) {
@@ -251,6 +253,12 @@ absl::StatusOr<storage::ScanResult> Survivor::Scan(GroupId group, storage::KeyRa
     if (stored.empty() || stored[0].timestamp <= timestamp) {
       rows[key] = {timestamp, version->second};
     }
+  }
+  for (const txn::RangeDeleted& deleted : deleted_) {
+    if (deleted.at > at) continue;
+    std::erase_if(rows, [&deleted](const auto& row) {
+      return row.second.timestamp < deleted.at && deleted.keys.Contains(row.first);
+    });
   }
   page.rows.clear();
   for (auto& [key, row] : rows) {

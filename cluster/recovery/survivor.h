@@ -109,6 +109,7 @@ class Survivor {
   storage::GroupId last_group_;
   // Versions that the store may lack. A version without a value is a deletion.
   std::map<std::pair<storage::Key, runtime::Timestamp>, std::optional<std::string>> replayed_;
+  std::vector<txn::RangeDeleted> deleted_;  // Likewise.
 };
 
 }  // namespace cluster

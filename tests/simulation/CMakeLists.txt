@@ -61,7 +61,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         paxos-witness paxos-slow paxos-rest witnesses
         ${transactional}
-        hot-row reads reference large hand-over cycles wound-wait ${steered}
+        hot-row reads reference large drop hand-over cycles wound-wait ${steered}
         routes planned give-way thresholds
         truetime-leap cluster-time truetime-neighbours gossip
         sql-constraints sql-levels sql-load
@@ -147,7 +147,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1)
     set(more 13-60 4)
-  elseif(scenario MATCHES "^(sql-|reads|reference|large|hand-over)")
+  elseif(scenario MATCHES "^(sql-|reads|reference|large|drop|hand-over)")
     # About a second for each seed.
     set(first 1-12 1)
     set(more 13-20 4)

@@ -42,6 +42,7 @@ std::vector<ShardCommand> OneOfEach() {
                    {{kCommandId, Outcome::Aborted("given up")}}},
       Forget{{kCommandId, {Timestamp(1), NodeId(2), 3}}},
       Trim{Timestamp(1234)},
+      DeleteRange{.id = kCommandId, .generation = 3, .keys = KeySet::Of({{"m", "p"}, {"t", ""}})},
       Divide{.generation = 3, .at = "m", .undo = true},
       Split{.generation = 3, .at = "m", .child = GroupId(8), .floor = Timestamp(77)},
       Split{.generation = 3,

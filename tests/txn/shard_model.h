@@ -46,6 +46,7 @@ class ShardModel {
   CommandResult Do(const Offer&, Timestamp) { return Refuse(); }
   CommandResult Do(const Merge&, Timestamp) { return Refuse(); }
   CommandResult Do(const Divide&, Timestamp) { return Refuse(); }
+  CommandResult Do(const DeleteRange&, Timestamp) { return Refuse(); }
   CommandResult Do(const Close&, Timestamp) { return {}; }
   // Nor is staging. See staging_test.cc.
   CommandResult Do(const Stage&, Timestamp) { return Refuse(); }

@@ -23,6 +23,7 @@ absl::StatusOr<RowsFound> DecodeVersions(const storage::VersionQuery& query, Cel
     proto::Cell* const cell = cells->Mutable(i);
     found.history.versions.push_back({std::move(*cell->mutable_key()), Timestamp(cell->timestamp()),
                                       take(cell), take(cells->Mutable(i + 1))});
+    if (cell->has_end()) found.history.versions.back().end = cell->end();
   }
   if (rest) found.history.ContinueAt(query, rest->start);
   return found;
@@ -95,6 +96,7 @@ void Encode(const storage::VersionQuery& query, proto::VersionScan* out) {
   out->set_rows_max(query.rows_max);
   out->set_bytes_max(query.bytes_max);
   out->set_first_key_through(query.first_key_through.nanoseconds());
+  out->set_whole_ranges(query.whole_ranges);
 }
 
 absl::StatusOr<storage::VersionQuery> Decode(const proto::VersionScan& in) {
@@ -106,7 +108,8 @@ absl::StatusOr<storage::VersionQuery> Decode(const proto::VersionScan& in) {
                                .with_previous = in.with_previous(),
                                .rows_max = std::min<size_t>(in.rows_max(), kRowsPerCallMax),
                                .bytes_max = std::min<size_t>(in.bytes_max(), kBytesPerCallMax),
-                               .first_key_through = Timestamp(in.first_key_through())};
+                               .first_key_through = Timestamp(in.first_key_through()),
+                               .whole_ranges = in.whole_ranges()};
 }
 
 ScanQuery WithinLimits(ScanQuery scan) {
@@ -134,6 +137,7 @@ void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest) {
     one.set_key(std::move(version.key));
     one.set_timestamp(version.timestamp.nanoseconds());
     if (version.value) one.set_value(*std::move(version.value));
+    if (version.end) one.set_end(*std::move(version.end));
     proto::Cell& replaced = *cells->Add();
     if (version.previous) replaced.set_value(*std::move(version.previous));
   }

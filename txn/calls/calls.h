@@ -47,6 +47,8 @@ inline constexpr runtime::Method<proto::KeepAliveRequest, proto::KeepAliveReply>
     "/isochron.txn.Shard/KeepAlive"};
 inline constexpr runtime::Method<proto::OfferRequest, proto::OfferReply> kOffer{
     "/isochron.txn.Shard/Offer"};
+inline constexpr runtime::Method<proto::DeleteRangeRequest, proto::DeleteRangeReply> kDeleteRange{
+    "/isochron.txn.Shard/DeleteRange"};
 inline constexpr runtime::Method<proto::ReadRequest, proto::ReadReply> kRead{
     "/isochron.txn.Shard/Read"};
 inline constexpr runtime::Method<proto::ReadEachRequest, proto::ReadEachReply> kReadEach{

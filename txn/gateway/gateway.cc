@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "txn/calls/calls.h"
+#include "txn/features.h"
 #include "txn/gateway/attempts.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/read_write/read_write.h"
@@ -13,6 +16,7 @@
 #include "txn/gateway/snapshots/newest_nearby.h"
 #include "txn/gateway/snapshots/snapshot_reads.h"
 #include "txn/gateway/yielding_transaction.h"
+#include "txn/shard/wire.h"
 
 namespace txn {
 
@@ -107,6 +111,35 @@ Task<absl::StatusOr<Timestamp>> Gateway::Run(Body body, std::optional<Age>* age)
   absl::Status outcome = co_await attempts.Try();
   if (!outcome.ok()) CO_RETURN_IF_ERROR(co_await attempts.RepeatAfter(std::move(outcome)));
   co_return attempts.committed();
+}
+
+bool Gateway::MayDeleteRanges() const {
+  return core_->world().level().Allows(runtime::feature::kRangeDeletions);
+}
+
+Task<absl::Status> Gateway::DeleteRange(KeyRange range) {
+  if (!MayDeleteRanges()) {
+    co_return absl::FailedPreconditionError("the cluster's level allows no deletion of a range");
+  }
+  MonotonicTime deadline = core_->Deadline();
+  for (KeySet rest(std::move(range)); !rest.empty();) {
+    const std::optional<ShardLocation> shard = map().Find(rest[0].start);
+    if (!shard) co_return ReadError(NoShard(rest[0]));
+    proto::DeleteRangeRequest request;
+    wire::Encode(rest, request.mutable_keys());
+    const absl::StatusOr<proto::DeleteRangeReply> reply =
+        co_await core_->caller().Call(kDeleteRange, shard->group, std::move(request), deadline);
+    if (IsWrongRange(reply.status())) {
+      CO_RETURN_IF_ERROR(
+          ReadError(co_await core_->Refresh(shard->group, reply.status(), deadline)));
+      continue;
+    }
+    if (!reply.ok()) co_return TransactionError(reply.status());
+    CO_ASSIGN_OR_RETURN(const KeySet deleted, wire::Decode(reply->deleted()));
+    rest = rest.Without(deleted);
+    deadline = core_->Deadline();
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<Outcome>> Gateway::Conclude(TransactionId id, storage::GroupId coordinator) {

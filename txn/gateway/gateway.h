@@ -174,6 +174,12 @@ class Gateway {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Run(Body body,
                                                         std::optional<Age>* age = nullptr);
 
+  // Deletes all rows of a range that will never be written again, with one log entry in each of its
+  // shards (TX-DROP). Each shard deletes at its own timestamp, after the call has begun. After an
+  // error, some may have done that or may still do it; call it again. It needs MayDeleteRanges().
+  runtime::Task<absl::Status> DeleteRange(KeyRange range);
+  bool MayDeleteRanges() const;
+
   // Forces and returns the outcome of a commit that returned UNKNOWN (TX-ONCE). `coordinator` is
   // Transaction::coordinator(). Returns OUT_OF_RANGE if the outcome is no longer kept.
   runtime::Task<absl::StatusOr<Outcome>> Conclude(TransactionId id, storage::GroupId coordinator);

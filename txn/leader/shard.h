@@ -50,6 +50,9 @@ class Shard final : public ShardListener {
   runtime::Task<absl::Status> Merge(GroupPtr group, MergeOrder order);
   runtime::Task<absl::StatusOr<isochron::txn::OfferReply>> Offer(
       GroupPtr group, isochron::txn::OfferRequest request);
+  // Leader only: deletes those of the keys that the shard has, and returns them when that is applied
+  // (TX-DROP). See range_deletion.cc.
+  runtime::Task<absl::StatusOr<KeySet>> DeleteRange(GroupPtr group, KeySet keys);
 
   // Implements the ShardListener interface.
   void Prepared(const PreparedTransaction&) override {}
@@ -68,7 +71,7 @@ class Shard final : public ShardListener {
   void RangeChanged(const ShardDescriptor& descriptor) override;
 
  private:
-  // A split or merge in progress.
+  // A split, merge or deletion in progress.
   struct Order {
     absl::Status result;
     runtime::Event done;
@@ -88,6 +91,10 @@ class Shard final : public ShardListener {
   runtime::Task<absl::StatusOr<paxos::Proposed>> LockAndPropose(GroupPtr group,
                                                                 paxos::Ballot ballot,
                                                                 txn::Offer offer);
+  runtime::Task<void> RunDeletion(GroupPtr group, txn::DeleteRange command,
+                                  std::shared_ptr<Order> state);
+  runtime::Task<absl::Status> LogDeletion(GroupPtr group, paxos::Ballot ballot, Attempt attempt,
+                                          txn::DeleteRange command);
 
   const ShardContext& context_;
   runtime::TaskScope scope_;

@@ -403,6 +403,18 @@ Task<absl::StatusOr<proto::OfferReply>> AnswerOffer(std::shared_ptr<Shard> shard
   co_return co_await shard->Offer(std::move(group), std::move(request));
 }
 
+Task<absl::StatusOr<proto::DeleteRangeReply>> AnswerDeleteRange(std::shared_ptr<Shard> shard,
+                                                                GroupPtr group,
+                                                                proto::DeleteRangeRequest request) {
+  // An absent set would read as all keys.
+  if (!request.has_keys()) co_return Refuse(Refusal::Kind::kInvalid, "it names no keys to delete");
+  CO_ASSIGN_OR_RETURN(KeySet keys, wire::Decode(request.keys()));
+  CO_ASSIGN_OR_RETURN(keys, co_await shard->DeleteRange(std::move(group), std::move(keys)));
+  proto::DeleteRangeReply reply;
+  wire::Encode(keys, reply.mutable_deleted());
+  co_return reply;
+}
+
 Task<absl::StatusOr<proto::ConfirmLeaderReply>> AnswerConfirmLeader(std::shared_ptr<Shard>,
                                                                     GroupPtr group,
                                                                     proto::ConfirmLeaderRequest) {
@@ -437,6 +449,7 @@ void ShardServer::Core::ServeAll() {
   Serve(kKeepAlive, &AnswerKeepAlive);
   Serve(kProbe, &AnswerProbe);
   Serve(kOffer, &AnswerOffer);
+  Serve(kDeleteRange, &AnswerDeleteRange);
   Serve(kConfirmLeader, &AnswerConfirmLeader);
   Serve(kRead, ReadAnswerer{&reads_, &options_.programs, &runtime::ThrottleOf(&world_.blocking())});
   Serve(kReclaim, &AnswerReclaim);

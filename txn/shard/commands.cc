@@ -34,6 +34,7 @@ enum class Tag : char {
   kStage = 16,
   kUnstage = 17,
   kDivide = 18,
+  kDeleteRange = 19,
 };
 constexpr size_t kHeadBytes = 2;
 constexpr size_t kTimeBytes = 8;
@@ -273,6 +274,22 @@ absl::StatusOr<ShardCommand> Decode(proto::Divide* in) {
   return Divide{in->generation(), std::move(*in->mutable_at()), in->undo()};
 }
 
+std::string Encode(const DeleteRange& deletion) {
+  CHECK(deletion.generation > 0);
+  proto::DeleteRange out;
+  wire::Encode(deletion.id, out.mutable_id());
+  out.set_generation(deletion.generation);
+  wire::Encode(deletion.keys, out.mutable_keys());
+  return Finish(Tag::kDeleteRange, out);
+}
+
+absl::StatusOr<ShardCommand> Decode(proto::DeleteRange* in) {
+  // An absent set would read as all keys.
+  if (in->generation() == 0 || !in->has_keys()) return Bad("a deletion without its range");
+  ASSIGN_OR_RETURN(KeySet keys, wire::Decode(in->keys()));
+  return DeleteRange{wire::Decode(in->id()), in->generation(), std::move(keys)};
+}
+
 std::string Encode(const Close&) { return Finish(Tag::kClose, proto::Close()); }
 
 absl::StatusOr<ShardCommand> Decode(proto::Close*) { return Close(); }
@@ -381,6 +398,8 @@ absl::StatusOr<ShardCommand> DecodeCommand(absl::string_view bytes) {
       return ParseAndDecode<proto::Merge>(message);
     case Tag::kDivide:
       return ParseAndDecode<proto::Divide>(message);
+    case Tag::kDeleteRange:
+      return ParseAndDecode<proto::DeleteRange>(message);
     case Tag::kClose:
       return ParseAndDecode<proto::Close>(message);
     case Tag::kStage:
@@ -397,6 +416,7 @@ Timestamp ShownAt(absl::string_view bytes, Timestamp t) {
   switch (static_cast<Tag>(bytes[1])) {
     case Tag::kCommit:
     case Tag::kMerge:
+    case Tag::kDeleteRange:
       return t;
     case Tag::kDecide:
     case Tag::kResolve:

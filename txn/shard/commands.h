@@ -174,6 +174,16 @@ struct Divide {
   friend bool operator==(const Divide&, const Divide&) = default;
 };
 
+// TX-DROP: a transaction that deletes all rows of `keys`, at t. Has no effect if the generation
+// differs, or if the shard offers its keys.
+struct DeleteRange {
+  TransactionId id;
+  uint64_t generation = 0;
+  KeySet keys;
+
+  friend bool operator==(const DeleteRange&, const DeleteRange&) = default;
+};
+
 // Ends the replicas of a merged shard. Has no effect while the shard still has keys or outcomes.
 struct Close {
   friend bool operator==(const Close&, const Close&) = default;
@@ -199,8 +209,9 @@ struct Unstage {
   friend bool operator==(const Unstage&, const Unstage&) = default;
 };
 
-using ShardCommand = std::variant<Commit, Prepare, Decide, Abort, Resolve, OutcomeBatch, Forget,
-                                  Trim, Split, Offer, Merge, Close, Stage, Unstage, Divide>;
+using ShardCommand =
+    std::variant<Commit, Prepare, Decide, Abort, Resolve, OutcomeBatch, Forget, Trim, Split, Offer,
+                 Merge, Close, Stage, Unstage, Divide, DeleteRange>;
 
 // A shard's key ranges. Every change increases the generation; 0 is not a valid generation.
 struct ShardDescriptor {

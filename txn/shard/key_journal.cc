@@ -150,6 +150,7 @@ void KeyJournal::Add(const storage::ApplyBatch& batch) {
   if (batch.versions() == 0) return;
   JournalEntry entry{.previous = bound_, .bound = batch.newest(), .keys = batch.versioned_keys()};
   for (const KeyRange& range : batch.adopted_ranges()) entry.ranges += ListOfRange(range);
+  for (const storage::RangeEdit& edit : batch.range_edits()) entry.ranges += ListOfRange(edit.keys);
   Append(std::move(entry));
 }
 

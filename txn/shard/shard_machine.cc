@@ -279,6 +279,11 @@ void ShardMachine::Show(const Installed& change) {
   if (listener_ != nullptr) listener_->HasInstalled(change.id);
 }
 
+void ShardMachine::Show(const RangeDeleted& change) {
+  world_.experiments().Probe("txn.range_deleted");
+  cache_.Forget({change.keys.begin(), change.keys.end()});
+}
+
 void ShardMachine::ShowRows(const Ended& change) {
   for (const Write& write : *change.written) {
     CHECK(!stops_on_damage_ || !prepared_.IsWritten(write.key))

@@ -207,6 +207,7 @@ class ShardMachine final : public paxos::StateMachine {
   void Show(const Parted& change);
   void Show(const Ended& change);
   void Show(const Installed& change);
+  void Show(const RangeDeleted& change);
   void ShowRows(const Ended& change);
   void ShowDescriptor();
   bool MayReadCache(Timestamp at);

@@ -208,6 +208,18 @@ absl::StatusOr<CommandResult> ShardState::Apply(Commit* commit, Timestamp t) {
              std::make_shared<const std::vector<Write>>(std::move(commit->writes)));
 }
 
+absl::StatusOr<CommandResult> ShardState::Apply(DeleteRange* deletion, Timestamp t) {
+  ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(deletion->id));
+  if (known) return *known;
+  if (!IsOf(deletion->generation) || offers_keys_ ||
+      !descriptor_.keys.ContainsAll(deletion->keys)) {
+    return WrongRange();
+  }
+  for (const KeyRange& range : deletion->keys) batch_->DeleteRange(group_, range, t);
+  changes_.emplace_back(RangeDeleted{std::move(deletion->keys), t});
+  return End(deletion->id, Outcome::Committed(t), {});
+}
+
 absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(prepare->id));
   if (known) return *known;

@@ -84,7 +84,13 @@ struct Installed {
   TransactionId id;
 };
 
-using ShardChange = std::variant<BecamePrepared, Parted, Ended, Installed>;
+// All rows of these keys were deleted (TX-DROP). The end of that transaction follows.
+struct RangeDeleted {
+  KeySet keys;
+  Timestamp at;
+};
+
+using ShardChange = std::variant<BecamePrepared, Parted, Ended, Installed, RangeDeleted>;
 
 class ShardState {
  public:
@@ -141,6 +147,7 @@ class ShardState {
 
  private:
   absl::StatusOr<CommandResult> Apply(Commit* commit, Timestamp t);
+  absl::StatusOr<CommandResult> Apply(DeleteRange* deletion, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Prepare* prepare, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Decide* decide, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Abort* abort, Timestamp t);

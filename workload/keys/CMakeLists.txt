@@ -7,6 +7,6 @@ add_floor(
           transactions/appends.cc transactions/bank.cc transactions/external_chains.cc
           transactions/holders.cc transactions/mixed_reads.cc transactions/phantoms.cc
           transactions/ranges.cc transactions/references.cc transactions/registers.cc
-          transactions/rewrites.cc transactions/write_skew.cc
+          transactions/rewrites.cc transactions/write_skew.cc transactions/drops.cc
   FLOORS runtime storage txn workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings absl::str_format)

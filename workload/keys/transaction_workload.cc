@@ -4,6 +4,7 @@
 #include "workload/keys/answers/varied_reads.h"
 #include "workload/keys/transactions/appends.h"
 #include "workload/keys/transactions/bank.h"
+#include "workload/keys/transactions/drops.h"
 #include "workload/keys/transactions/external_chains.h"
 #include "workload/keys/transactions/holders.h"
 #include "workload/keys/transactions/mixed_reads.h"
@@ -32,6 +33,7 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
   if (name == "hand-over") return std::make_unique<HolderWorkload>(journal, shards);
   if (name == "range") return std::make_unique<RangeWorkload>(journal, shards);
   if (name == "mixed") return std::make_unique<MixedReadWorkload>(journal, shards);
+  if (name == "drop") return std::make_unique<DropWorkload>(journal, shards);
   if (name == "varied") return MakeVariedReadWorkload(journal, shards);
   if (name == "large") return std::make_unique<RewriteWorkload>(journal, shards, 100);
   if (name == "huge") return std::make_unique<RewriteWorkload>(journal, shards, 100'000);

@@ -32,6 +32,7 @@ void RunExternalScenario(simulated::Universe* universe);
 void RunReferenceScenario(simulated::Universe* universe);
 void RunLargeScenario(simulated::Universe* universe);
 void RunHugeScenario(simulated::Universe* universe);
+void RunDropScenario(simulated::Universe* universe);
 void RunThresholdsScenario(simulated::Universe* universe);
 void RunHandOverScenario(simulated::Universe* universe);
 void RunRebalanceScenario(simulated::Universe* universe);

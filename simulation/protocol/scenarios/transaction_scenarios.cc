@@ -15,6 +15,9 @@
 //
 // reference, large, huge, hot-row: the workloads of these names, also while shards change.
 //
+// drop: tables are loaded and deleted as ranges, also while shards change. Once the cluster is idle,
+// every replica must erase them.
+//
 // thresholds: one of several workloads, while shards change and the limits of size are small.
 //
 // hand-over: shards change and leaders hand over, but nothing fails.
@@ -22,6 +25,7 @@
 // txn-liar: a random workload with clocks beyond their bounds. Only real-time order may be lost,
 // and in that case the nodes must have detected that their clocks contradict each other.
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "runtime/base/threshold.h"
@@ -50,6 +54,7 @@ void Run(simulated::Universe* universe, TransactionClusterOptions options,
   cluster.Settle();
   cluster.DemandLife();
   cluster.DemandRest();
+  cluster.DemandErasure();
   cluster.Judge();
 }
 
@@ -111,6 +116,20 @@ void RunLargeScenario(simulated::Universe* universe) {
 
 void RunHugeScenario(simulated::Universe* universe) {
   RunReshaped(universe, {.workload = "huge", .sizes = Sizes::kDefault});
+}
+
+void RunDropScenario(simulated::Universe* universe) {
+  runtime::Random& random = universe->random();
+  std::optional<runtime::SmallThresholds> thresholds;
+  if (random.Chance(0.3)) thresholds.emplace(random.Next());
+  const auto adjust = [&random](TransactionNodeOptions* node) {
+    node->shards.machine.version_retention = random.Uniform(3s, 15s);
+  };
+  RunReshaped(universe, {.workload = "drop",
+                         .roles = random.Chance(0.2),
+                         .together = random.Chance(0.7),
+                         .sizes = random.Chance(0.5) ? Sizes::kSmallBuffers : Sizes::kDrawn,
+                         .adjust = adjust});
 }
 
 void RunThresholdsScenario(simulated::Universe* universe) {

@@ -84,6 +84,7 @@ struct CommandCaption {
   std::string operator()(const txn::Merge&) const { return "merge"; }
   std::string operator()(const txn::Stage& one) const { return StrCat("stage part ", one.number); }
   std::string operator()(const txn::Divide&) const { return "change the ranges"; }
+  std::string operator()(const txn::DeleteRange&) const { return "delete a range"; }
   std::string operator()(const txn::Unstage&) const { return "unstage a part"; }
   std::string operator()(const auto&) const { return "upkeep"; }
 };
@@ -217,6 +218,7 @@ const char* MeaningOfCall(absl::string_view name) {
        {"Reclaim", "A transaction confirms its locks after they have moved or were lost."},
        {"Probe", "A leader follows the waits of a transaction, to find a cycle."},
        {"Stage", "A large transaction logs a part of its writes."},
+       {"DeleteRange", "A shard is asked to delete all its rows in a range of keys."},
        {"Offer", "A shard is asked to give its keys to its neighbour."},
        {"FetchChosen", "A replica that lags asks for the chosen values that it lacks."},
        {"FetchSnapshot", "A replica asks for the group's state, because the log is too short."},

@@ -428,6 +428,30 @@ void TransactionCluster::DemandRest() {
   DemandEquality();
 }
 
+bool TransactionCluster::HasDeletedRanges() const {
+  for (const txn::ShardLocation& shard : Shards()) {
+    for (const NodeId id : shard.nodes) {
+      TransactionNode* const node = FindTransactionNode(universe_.node(id));
+      if (node == nullptr || node->host() == nullptr || node->host()->store() == nullptr) continue;
+      if (node->host()->store()->HasDeletedToErase(shard.group, runtime::Timestamp::Max())) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+void TransactionCluster::DemandErasure() {
+  if (!universe_.violation().ok() || !HasDeletedRanges()) return;
+  const Duration limit = node_options_.shards.machine.version_retention + kReplicasSettle +
+                         2 * node_options_.of_host.host.collect_period;
+  for (Duration waited{}; HasDeletedRanges(); waited += 1s) {
+    if (waited > limit) return frame_.FailLiveness("TX-DROP: an idle replica erases no range");
+    universe_.RunFor(1s);
+  }
+  DemandRest();
+}
+
 Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
                                             AllContents* contents) {
   for (const txn::ShardLocation& shard : Shards()) {

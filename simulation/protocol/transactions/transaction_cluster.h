@@ -74,6 +74,8 @@ class TransactionCluster {
   // transactions or undelivered outcomes remain, that every node can read all data, and that the
   // replicas converge.
   void DemandRest();
+  // TX-DROP: requires that the idle replicas erase their deleted ranges, and no row returns then.
+  void DemandErasure();
   // Checks the clients' history for consistency.
   void Judge();
 
@@ -102,6 +104,7 @@ class TransactionCluster {
   runtime::Task<void> ProveAlive(TransactionNode* node);
   runtime::Task<void> Conclude(TransactionNode* node);
   runtime::Task<void> ReadAll(TransactionNode* node) const;
+  bool HasDeletedRanges() const;
   void DemandEquality();
   // Compares two replicas of `group`, of which the first is full.
   void Compare(const AllContents& contents, storage::GroupId group, runtime::NodeId first,

@@ -6,6 +6,7 @@
 
 #include "runtime/base/backoff.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
 #include "sql/engine/catalog/key_space.h"
@@ -37,6 +38,9 @@ constexpr int kFailuresMax = 100;
 constexpr Duration kPauseWhenFull = 1s;
 // All workers share this claim. Other claims are odd.
 constexpr uint64_t kRemovalClaim = 2;
+// A replica keeps each deleted range in memory until the history has passed. So fewer entries than
+// this are deleted one by one, and a program may truncate small tables as often as it likes.
+constexpr runtime::Threshold kRangeEntriesMin{256, 1};
 
 // Returns NOT_FOUND if the first key is gone, so that workers do not repeat each other's deletions.
 Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<txn::Key>* keys) {
@@ -72,8 +76,22 @@ Task<absl::StatusOr<std::vector<txn::Key>>> FindDoomedKeys(txn::Gateway* gateway
   co_return keys;
 }
 
+// Whether the range has many entries, or several shards. It reads one page of one shard.
+Task<absl::StatusOr<bool>> IsLargeRange(txn::Gateway* gateway, txn::KeyRange range) {
+  if (gateway->experiments().Buggify("sql.small_range_deleted")) co_return true;
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
+  txn::ScanQuery query{.range = std::move(range), .rows_max = kRangeEntriesMin};
+  CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
+                      co_await reads->ScanWith(std::move(query), nullptr));
+  co_return page.rest.has_value();
+}
+
 // Deletes the rows in `range`. If `only` is not null, it keeps those of other indexes.
 Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const IndexCodec* only) {
+  if (only == nullptr && gateway->MayDeleteRanges()) {
+    CO_ASSIGN_OR_RETURN(const bool is_large, co_await IsLargeRange(gateway, range));
+    if (is_large) co_return co_await gateway->DeleteRange(std::move(range));
+  }
   for (bool may_stage = true;;) {
     std::optional<txn::KeyRange> rest = range;
     CO_ASSIGN_OR_RETURN(const std::vector<txn::Key> keys,
@@ -98,6 +116,7 @@ Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const
 }
 
 Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
+  if (removed.keys) co_return co_await RemoveRange(gateway, *removed.keys, nullptr);
   if (removed.home) {
     const txn::Key counters = CounterPrefix(removed.table, removed.home);
     co_return co_await RemoveRange(gateway, storage::PrefixRange(counters), nullptr);

@@ -1,5 +1,8 @@
 // RemovalWorker: deletes the entries of dropped indexes in the background.
 //
+// From level 4 it deletes their range as a whole (TX-DROP). It deletes each entry by itself if they
+// are few, or if they are interleaved with the rows of another table.
+//
 // It is idle until Wake() is called. Several nodes may safely do the same work. To make that rare,
 // a worker holds a claim (claims.h) during long removals.
 // Concurrency: one loop.

@@ -210,7 +210,7 @@ Task<absl::Status> StandbyStream::ReadWindow(Timestamp through) {
 void StandbyStream::BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const {
   for (storage::KeyRange& range : txn::CutAtShards(gateway_.map(), ranges))
     window->last_keys.try_emplace(std::move(range.start));
-  storage::VersionQuery query{.ranges = std::move(ranges), .after = read_};
+  storage::VersionQuery query{.ranges = std::move(ranges), .after = read_, .whole_ranges = true};
   window->unread = txn::ReadShardsAtOnce(window->snapshot.get(), gateway_.map(), std::move(query));
 }
 
@@ -218,6 +218,13 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
   CO_ASSIGN_OR_RETURN(std::vector<storage::KeyVersion> page, co_await window->unread->Next());
   StandbyBatch batch;
   for (storage::KeyVersion& version : page) {
+    if (version.end) {
+      StandbyBatch::Range& deleted = *batch.add_deleted();
+      deleted.set_start(std::move(version.key));
+      deleted.set_end(*std::move(version.end));
+      batch.set_last_commit(std::max(batch.last_commit(), version.timestamp.nanoseconds()));
+      continue;
+    }
     // The newest version of a key comes first, but the pages of several shards are mixed.
     storage::Key& last = std::prev(window->last_keys.upper_bound(version.key))->second;
     if (version.key == last || IsLocalToCluster(version.key)) continue;
@@ -228,7 +235,7 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
     write.set_key(std::move(version.key));
     if (version.value) write.set_value(*std::move(version.value));
   }
-  if (batch.writes().empty()) co_return absl::OkStatus();
+  if (batch.writes().empty() && batch.deleted().empty()) co_return absl::OkStatus();
   if (!window->has_system_rows) CO_RETURN_IF_ERROR(co_await AddEarlyCounters(window, &batch));
   const Timestamp end = window->end;
   if (window->bytes == 0) {

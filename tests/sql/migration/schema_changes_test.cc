@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/tasks/task_scope.h"
 #include "tests/sql/migration/schema_cluster.h"
@@ -140,6 +141,36 @@ TEST_F(SchemaChangesTest, DroppedDataIsRemovedFromTheStore) {
   EXPECT_EQ(Run("drop table t"), "DROP TABLE");
   EXPECT_THAT(Run("select * from t"), StartsWith("42P01"));
   sql_.cluster().RunFor(2s);
+  EXPECT_EQ(sql_.StoredRows(), 0u);
+}
+
+TEST_F(SchemaChangesTest, OnlyLevel4DeletesRangesAndNeverThoseOfOtherTables) {
+  const auto has_deleted_range = [this] {
+    sql_.cluster().RunFor(3s);
+    return sql_.cluster().universe().probes().contains("txn.range_deleted");
+  };
+  const auto set_level = [this](runtime::Level level) {
+    for (int node = 1; node <= CatalogCluster::kNodes; ++node) {
+      sql_.cluster().world(node).level().Set(level);
+    }
+  };
+  set_level(runtime::Level::k3);
+  Run("create table t (a int primary key)");
+  Run("insert into t select generate_series(1, 600)");
+  EXPECT_EQ(Run("truncate t"), "TRUNCATE TABLE");
+  EXPECT_FALSE(has_deleted_range());
+  EXPECT_EQ(sql_.StoredRows(), 0u);
+
+  set_level(runtime::Level::k4);
+  Run("insert into t select generate_series(1, 600)");
+  Run("create table c (a int, b int, primary key (a, b)) with (interleave_in = 't')");
+  Run("insert into c select a, 1 from t");
+  EXPECT_EQ(Run("truncate c"), "TRUNCATE TABLE");
+  EXPECT_FALSE(has_deleted_range());
+  EXPECT_EQ(sql_.StoredRows(), 600u);
+  Run("insert into c select a, 1 from t");
+  EXPECT_EQ(Run("drop table t, c"), "DROP TABLE");
+  EXPECT_TRUE(has_deleted_range());
   EXPECT_EQ(sql_.StoredRows(), 0u);
 }
 

@@ -525,6 +525,10 @@ std::string EncodeRemoved(const RemovedIndex& removed) {
   out.set_from(removed.from.nanoseconds());
   out.set_claim(removed.claim);
   if (removed.home) out.set_home(removed.home->value());
+  if (removed.keys) {
+    out.set_start(removed.keys->start);
+    out.set_end(removed.keys->end);
+  }
   return out.SerializeAsString();
 }
 
@@ -536,6 +540,10 @@ absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes) {
                        .from = runtime::Timestamp(in.from()),
                        .claim = in.claim()};
   if (in.has_home()) removed.home = TableId(in.home());
+  if (in.has_start()) {
+    if (in.end() <= in.start()) return Garbage("a removal of a malformed range");
+    removed.keys = storage::KeyRange{in.start(), in.end()};
+  }
   bool found = in.tables().empty();  // Without a definition, the record stands for a key range.
   for (const proto::Table& table : in.tables()) {
     ASSIGN_OR_RETURN(Table decoded, Decode(table));

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/base/time.h"
 #include "sql/engine/catalog/objects/table.h"
+#include "storage/key_range.h"
 
 namespace sql {
 
@@ -47,6 +49,8 @@ struct RemovedIndex {
   runtime::Timestamp from;
   uint64_t claim = 0;                // If not 0, the entries are kept while this claim is valid.
   std::optional<TableId> home = {};  // The home of a dropped sequence.
+  // If set, the record stands for these keys, which a standby's first cluster has deleted.
+  std::optional<storage::KeyRange> keys = {};
 };
 std::string EncodeRemoved(const RemovedIndex& removed);
 absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes);

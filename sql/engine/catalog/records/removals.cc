@@ -49,10 +49,23 @@ RemovedIndex RemovalOf(const Catalog& catalog, const Object& object, IndexId ind
   return removed;
 }
 
+RemovedIndex RemovalOfKeys(storage::KeyRange keys) {
+  const TableId table = TableOfKey(keys.start);
+  return {.tables = {},
+          .table = table,
+          .index = kNoIndex,
+          .from = runtime::Timestamp::Min(),
+          .keys = std::move(keys)};
+}
+
 storage::Key RemovalKey(const RemovedIndex& removed) {
   storage::Key key =
       SystemKey(SystemRows::kRemovals, removed.table.value() << 32 | removed.index.value());
-  if (removed.claim != 0) storage::AppendFixed64(removed.claim, &key);
+  if (removed.claim != 0 || removed.keys) storage::AppendFixed64(removed.claim, &key);
+  if (removed.keys) {
+    storage::AppendBytes(removed.keys->start, &key);
+    storage::AppendBytes(removed.keys->end, &key);
+  }
   return key;
 }
 

@@ -28,6 +28,7 @@ inline constexpr IndexId kNoIndex = IndexId(0);
 
 RemovedIndex RemovalOf(const Catalog& catalog, const Object& object, IndexId index,
                        uint64_t claim = 0);
+RemovedIndex RemovalOfKeys(storage::KeyRange keys);
 storage::Key RemovalKey(const RemovedIndex& removed);
 
 // Returns the unfinished removals that have taken effect.

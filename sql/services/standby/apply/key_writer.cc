@@ -12,6 +12,7 @@
 #include "runtime/world/experiments.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/records/catalog_records.h"
+#include "sql/engine/catalog/records/removals.h"
 #include "sql/engine/migration/table_shards.h"
 #include "sql/engine/types/error.h"
 #include "sql/services/changes/standby_keys.h"
@@ -70,6 +71,16 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
     const storage::Key own = key.starts_with(removals) ? WaitingRemovalsPrefix() + key : key;
     CO_RETURN_IF_ERROR(write.has_value() ? transaction->Put(own, write.value())
                                          : transaction->Delete(own));
+  }
+  for (const Batch::Range& range : batch->deleted()) {
+    if (TableOfKey(range.start()) == TableId(0) || range.end() <= range.start()) {
+      co_return SqlError(sqlstate::kProtocolViolation,
+                         "the first cluster has sent an invalid range");
+    }
+    database_.world().experiments().Probe("standby.range_deleted");
+    const RemovedIndex removal = RemovalOfKeys({range.start(), range.end()});
+    CO_RETURN_IF_ERROR(transaction->Put(RemovalKey(removal), EncodeRemoved(removal)));
+    has_removals_ = true;
   }
   co_return absl::OkStatus();
 }

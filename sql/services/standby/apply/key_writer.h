@@ -2,6 +2,7 @@
 //
 // Keys are written as they are, with two exceptions. Removals wait under a prefix. Definitions go
 // through the transaction's catalog, so that the standby has its own versions and schema leases.
+// A range that the first cluster has deleted becomes a removal, which takes effect with the commit.
 //
 // Lifetime:    one attempt of a transaction.
 // Concurrency: one loop, one call at a time.
@@ -31,6 +32,7 @@ class KeyWriter {
   runtime::Task<absl::Status> Write(const Batch* batch, txn::Transaction* transaction);
 
   bool has_definitions() const { return !definitions_.empty(); }
+  bool has_removals() const { return has_removals_; }
   // Declares that the batches had all definitions, so that the other objects of `own` go.
   void ReplaceAllOf(const Catalog& own);
   // Returns what the definitions so far change in `own`, and forgets them.
@@ -41,6 +43,7 @@ class KeyWriter {
 
   LoopShared& database_;
   CatalogChanges definitions_;
+  bool has_removals_ = false;
 };
 
 }  // namespace sql::standby

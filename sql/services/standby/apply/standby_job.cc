@@ -11,6 +11,7 @@
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
+#include "sql/engine/migration/schema_service.h"
 #include "sql/services/standby/apply/first_copy.h"
 #include "sql/services/standby/apply/key_writer.h"
 #include "sql/services/standby/source.h"
@@ -37,7 +38,9 @@ class WindowApplier final : public subscriptions::Applier {
   Task<absl::Status> Apply(Frame* frame, subscriptions::SourceTransaction source,
                            const std::string* message) override;
   Task<absl::Status> EndSource(Frame* frame) override;
-  void Committed() override {}
+  void Committed() override {
+    if (writer_ && writer_->has_removals()) following_.database->core().schema().removals().Wake();
+  }
 
  private:
   const Following& following_;
