@@ -5,8 +5,8 @@
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
 //              It therefore waits until the writes reach an eighth of the entries, or for ten
 //              minutes. On a full disk it waits for no amount, and runs at least once a minute.
-// Ranges:      a range that was deleted as a whole is erased as soon as the horizon has passed that,
-//              without a pass (TX-DROP).
+// Ranges:      a range that was deleted as a whole is erased as soon as the horizon has passed
+//              that, without a pass (TX-DROP).
 // New rows:    after a start, snapshot, split or merge the amount of garbage is unknown, and a scan
 //              would slow down the shard changes in progress. For one minute, only small or growing
 //              groups are scanned.

@@ -89,7 +89,7 @@ std::vector<DeletedRanges::Entry> JoinDeletedRanges(std::vector<DeletedRange> pi
 }  // namespace
 
 DeletedRange::DeletedRange(KeyRange its_keys, Timestamps its_times)
-    : keys(std::move(its_keys)), stored(StoredData(keys)), times(std::move(its_times)) {}
+    : keys(std::move(its_keys)), stored(StoredData(keys)), times{std::move(its_times)} {}
 
 std::optional<runtime::Timestamp> DeletedRange::FirstBetween(runtime::Timestamp after,
                                                              runtime::Timestamp through) const {

@@ -158,8 +158,8 @@ class Store {
                                                        runtime::Timestamp horizon);
   // Whether the group has such a deletion.
   bool HasDeletedToErase(GroupId group, runtime::Timestamp horizon) const;
-  // Runs one step of folding (fold.h), like CollectGarbage(). It does not raise the horizon. It must not
-  // overlap the group's garbage collection, its removal or an install.
+  // Runs one step of folding (fold.h), like CollectGarbage(). It does not raise the horizon. It
+  // must not overlap the group's garbage collection, its removal or an install.
   runtime::Task<absl::StatusOr<FoldStep>> Fold(GroupId group, FoldRequest request);
   // Whether Fold() can have anything to do.
   bool MayFold() const;

@@ -50,8 +50,8 @@ class Shard final : public ShardListener {
   runtime::Task<absl::Status> Merge(GroupPtr group, MergeOrder order);
   runtime::Task<absl::StatusOr<isochron::txn::OfferReply>> Offer(
       GroupPtr group, isochron::txn::OfferRequest request);
-  // Leader only: deletes those of the keys that the shard has, and returns them when that is applied
-  // (TX-DROP). See range_deletion.cc.
+  // Leader only: deletes those of the keys that the shard has, and returns them when that is
+  // applied (TX-DROP). See range_deletion.cc.
   runtime::Task<absl::StatusOr<KeySet>> DeleteRange(GroupPtr group, KeySet keys);
 
   // Implements the ShardListener interface.

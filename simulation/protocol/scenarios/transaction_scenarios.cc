@@ -15,8 +15,8 @@
 //
 // reference, large, huge, hot-row: the workloads of these names, also while shards change.
 //
-// drop: tables are loaded and deleted as ranges, also while shards change. Once the cluster is idle,
-// every replica must erase them.
+// drop: tables are loaded and deleted as ranges, also while shards change. Once the cluster is
+// idle, every replica must erase them.
 //
 // thresholds: one of several workloads, while shards change and the limits of size are small.
 //

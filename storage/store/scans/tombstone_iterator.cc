@@ -35,7 +35,7 @@ bool TombstoneIterator::FindTombstone() {
   const std::optional<runtime::Timestamp> deleted =
       range->FirstBetween(TimestampOfDataKey(stored_key), runtime::Timestamp::Max());
   if (!deleted) return false;
-  // A file has only rows. A damaged value of LevelDB is found by whoever reads it.
+  // A file has only rows. A damaged value of LevelDB is found when the caller reads it.
   if (merged_ == nullptr || merged_->in_leveldb()) {
     const leveldb::Slice value = stored_.value();
     const auto kind = static_cast<VersionKind>(value.empty() ? 0 : value[0]);

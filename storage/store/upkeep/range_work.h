@@ -38,10 +38,10 @@ struct RangeWork {
 absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
                          const std::string& resume, RangeWork* work);
 
-// TX-DROP: erases a part of the first range that was deleted at or below `horizon`. It cuts the keys
-// out of the files without reading them, unless a file has later rows. It then deletes LevelDB's
-// older versions, and forgets the deletion of the keys that it has finished. So it needs no resume
-// position, and sets an empty one if it has found work. Outside `keys`, it only forgets.
+// TX-DROP: erases a part of the first range that was deleted at or below `horizon`. It cuts the
+// keys out of the files without reading them, unless a file has later rows. It then deletes
+// LevelDB's older versions, and forgets the deletion of the keys that it has finished. So it needs
+// no position, and sets an empty one if it has found work. Outside `keys`, it only forgets.
 absl::Status FindDeleted(View* view, const KeySet& keys, runtime::Timestamp horizon,
                          RangeWork* work);
 

@@ -1,9 +1,9 @@
-// DropWorkload: loads small tables, deletes each as a range, and reads them all the while (TX-DROP).
+// DropWorkload: loads small tables, deletes each as a range, and reads them meanwhile (TX-DROP).
 //
 // Each row is deleted once, at a timestamp that no client knows. That lies after the first request
-// to delete its table, and before the first reply. Every read narrows those bounds, whether it takes
-// a snapshot, locks or versions. A row that is found after it was gone, or is missed before, makes
-// the bounds cross.
+// to delete its table, and before the first reply. Every read narrows those bounds, whether it
+// takes a snapshot, locks or versions. A row that is found after it was gone, or is missed before,
+// makes the bounds cross.
 #ifndef WORKLOAD_KEYS_TRANSACTIONS_DROPS_H_
 #define WORKLOAD_KEYS_TRANSACTIONS_DROPS_H_
 
