@@ -443,8 +443,10 @@ bool TransactionCluster::HasDeletedRanges() const {
 
 void TransactionCluster::DemandErasure() {
   if (!universe_.violation().ok() || !HasDeletedRanges()) return;
+  const paxos::HostOptions& host = node_options_.of_host.host;
+  // A replica collects nothing while it keeps a snapshot for a peer that may not come back.
   const Duration limit = node_options_.shards.machine.version_retention + kReplicasSettle +
-                         2 * node_options_.of_host.host.collect_period;
+                         host.snapshot_idle_max + (2 * host.collect_period);
   for (Duration waited{}; HasDeletedRanges(); waited += 1s) {
     if (waited > limit) return frame_.FailLiveness("TX-DROP: an idle replica erases no range");
     universe_.RunFor(1s);
