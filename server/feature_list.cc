@@ -113,6 +113,7 @@ constexpr std::array kFeaturesOfLevel4 = {
     feature::kEntryBounds,          feature::kBarredLocalReads, feature::kSharedRowMarks,
     feature::kStripedNotifications, feature::kSpreadAuditRows,  feature::kSplitsIntoSets,
     feature::kShardOrigins,         feature::kWholeFiles,       feature::kStoreState,
+    feature::kRangeDeletions,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 
