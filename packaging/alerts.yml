@@ -71,6 +71,19 @@ groups:
         annotations:
           summary: The store of {{ $labels.instance }} is {{ $labels.state }}.
 
+      - alert: IsochronFilesDamaged
+        expr: increase(isochron_store_damaged_files_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of {{ $labels.instance }} has returned damaged data.
+
+      - alert: IsochronStoreUnverified
+        expr: isochron_store_unverified_seconds > 14 * 86400
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The files of {{ $labels.instance }} have not been verified for two weeks.
+
       - alert: IsochronDataDamaged
         expr: increase(isochron_sql_errors_total{sqlstate="XX001"}[1h]) > 0
         labels: {severity: critical}

@@ -35,6 +35,8 @@ add_floor(
     kernel/replica_quiet.cc
     kernel/replica_waves.cc
     log_meter.cc
+    mend.cc
+    mender.cc
     message_batcher.cc
     records.cc
     replica_move.cc
@@ -44,6 +46,7 @@ add_floor(
     support_keeper.cc
     store_rescue.cc
     fall_back.cc
+    verifier.cc
   PROTOS paxos.proto
   FLOORS runtime truetime storage
   PACKAGES absl::status absl::statusor absl::strings leveldb::leveldb)

@@ -12,6 +12,7 @@
 #include "runtime/metrics/log.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/world.h"
+#include "storage/faults.h"
 #include "storage/log/log_store.h"
 #include "storage/store/store.h"
 
@@ -116,6 +117,17 @@ void Applier::Resume() {
   Wake();
 }
 
+runtime::Task<absl::Status> Applier::HoldBack() {
+  held_back_ = true;
+  hurry_.Raise();
+  co_return co_await ended_.Wait();
+}
+
+void Applier::Release() {
+  held_back_ = false;
+  Wake();
+}
+
 void Applier::Installed(AppliedState state) {
   CHECK(stopped_ && !running_);
   state_ = std::move(state);
@@ -131,7 +143,7 @@ void Applier::Installed(AppliedState state) {
 // --- The task ---
 
 bool Applier::HasWork() const {
-  return installed_ && !stopped_ && !paused_ &&
+  return installed_ && !stopped_ && !paused_ && !held_back_ &&
          (!restored_ || state_.slot < told_ || !queue_.empty() ||
           (checkpoint_due_ && checkpoint_ < state_.slot));
 }
@@ -149,6 +161,11 @@ runtime::Task<void> Applier::Run() {
     const absl::Status done = co_await Step();
     if (done.ok()) continue;
     restored_ = false;
+    // PX-MEND: a machine that reads damaged rows cannot reach the slot of another replica's rows.
+    if (storage::IsBeingMended(done) && !stopped_ &&
+        state_.configuration.WithoutLearners().members().size() > 1) {
+      Lost();
+    }
     if (!(co_await runtime::SleepFor(kApplyRetryPause)).ok()) break;
   }
   running_ = false;

@@ -95,6 +95,11 @@ class Applier {
   // Ends a Pause(), during which the group's stored state was changed.
   void Resume();
 
+  // Returns when the batch in progress has ended, and begins no other until Release(), which must
+  // follow even after an error. The state machine stays readable.
+  runtime::Task<absl::Status> HoldBack();
+  void Release();
+
   // Whether it is waiting for the long batching delay of a replica that may lag.
   bool lags() const { return lags_; }
   bool installed() const { return installed_; }
@@ -178,6 +183,7 @@ class Applier {
   bool running_ = false;
   bool stopped_ = false;
   bool paused_ = false;
+  bool held_back_ = false;
   runtime::Event ended_;  // Set while not running_.
 };
 

@@ -16,6 +16,13 @@ inline constexpr runtime::Method<isochron::paxos::FetchSnapshotRequest,
                                  isochron::paxos::FetchSnapshotReply>
     kFetchSnapshot{"/isochron.paxos.Member/FetchSnapshot"};
 
+inline constexpr runtime::Method<isochron::paxos::FetchRowsRequest, isochron::paxos::FetchRowsReply>
+    kFetchRows{"/isochron.paxos.Member/FetchRows"};
+
+inline constexpr runtime::Method<isochron::paxos::VerifyRowsRequest,
+                                 isochron::paxos::VerifyRowsReply>
+    kVerifyRows{"/isochron.paxos.Member/VerifyRows"};
+
 inline constexpr runtime::Method<isochron::paxos::JoinRequest, isochron::paxos::JoinReply> kJoin{
     "/isochron.paxos.Member/Join"};
 

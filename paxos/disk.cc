@@ -14,6 +14,7 @@
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
+#include "storage/features.h"
 #include "storage/log/disk_reserve.h"
 #include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
@@ -32,8 +33,6 @@ constexpr Duration kUnreadablePause = std::chrono::seconds(1);
 constexpr int kDamagedOpeningsMax = 3;
 // The delay between attempts to open or replace the store, and between looks at its state.
 constexpr Duration kRescuePause = std::chrono::milliseconds(500);
-// How long a file must stay unreadable before it counts as damaged.
-constexpr Duration kUnreadableMax = std::chrono::seconds(15);
 // How long the store may be out of use before the node hands its leaderships over.
 constexpr Duration kLeadingWithoutStoreMax = std::chrono::seconds(1);
 // A store that reads well when it is examined, but fails this often in use, counts as damaged.
@@ -121,6 +120,7 @@ Task<absl::Status> Disk::RecoverLog() {
 Task<absl::Status> Disk::OpenStore() {
   storage::StoreOptions options = options_.store;
   options.state_changed = [this] { StoreStateChanged(); };
+  options.file_suspected = [this] { listener_.FileSuspected(); };
   CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(&world_, options, StoreMedium()));
   store_->SetMedium(StoreMedium());  // The disk may have filled or emptied during Open().
   co_return absl::OkStatus();
@@ -273,7 +273,7 @@ Task<absl::Status> Disk::Remedy(ReplicaCensus census, absl::Status fault, bool a
   const absl::Status verdict = co_await runtime::RunBlocking(
       &world_.blocking(), [files = &world_.files(), directory = options_.store.directory, fault,
                            suspicion] { return ExamineStore(files, directory, fault, suspicion); });
-  if (absl::IsDataLoss(verdict)) co_return co_await SetStoreAside(std::move(census), fault);
+  if (absl::IsDataLoss(verdict)) co_return co_await Restore(std::move(census), verdict);
   if (verdict.ok() && !unreadable) {
     ++false_alarms_;
     false_alarm_at_ = runtime::Now();
@@ -284,11 +284,31 @@ Task<absl::Status> Disk::Remedy(ReplicaCensus census, absl::Status fault, bool a
   co_return verdict;
 }
 
+Task<absl::Status> Disk::Restore(ReplicaCensus census, absl::Status damage) {
+  census.peers_mend = storage::AllowsMending(world_.level());
+  const absl::StatusOr<bool> patched = co_await runtime::RunBlocking(
+      &world_.blocking(), [files = &world_.files(), directory = options_.store.directory, census] {
+        return PatchStore(files, directory, census);
+      });
+  if (absl::IsUnavailable(patched.status())) co_return patched.status();
+  if (patched.value_or(false)) {
+    world_.experiments().Probe("paxos.table_patched");
+    world_.log().Write(runtime::Severity::kWarning, "paxos.block_damaged",
+                       {{"what", damage.message()}});
+  } else {
+    CO_RETURN_IF_ERROR(co_await SetStoreAside(std::move(census), std::move(damage)));
+  }
+  unreadable_since_.reset();
+  false_alarms_ = 0;
+  listener_.StoreDamaged();
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> Disk::SetStoreAside(ReplicaCensus census, absl::Status damage) {
-  world_.log().Write(
-      runtime::Severity::kWarning, "paxos.store_damaged",
-      {{"what", damage.message()},
-       {"remedy", census.HasLone() ? "the log, and what is sound" : "snapshots from peers"}});
+  const char* remedy = census.peers_mend ? "what is sound, and peers" : "snapshots from peers";
+  if (census.HasLone()) remedy = "the log, and what is sound";
+  world_.log().Write(runtime::Severity::kWarning, "paxos.store_damaged",
+                     {{"what", damage.message()}, {"remedy", remedy}});
   may_have_set_aside_ = true;
   const absl::StatusOr<std::string> set_aside = co_await runtime::RunBlocking(
       &world_.blocking(), [files = &world_.files(), options = options_.store,
@@ -297,8 +317,7 @@ Task<absl::Status> Disk::SetStoreAside(ReplicaCensus census, absl::Status damage
       });
   // Never DATA_LOSS, which would tell the host's owner that the log is damaged.
   if (!set_aside.ok()) co_return absl::UnavailableError(set_aside.status().message());
-  unreadable_since_.reset();
-  false_alarms_ = 0;
+  world_.experiments().Probe("paxos.store_copied");
   world_.log().Write(runtime::Severity::kWarning, "paxos.store_set_aside", {{"path", *set_aside}});
   co_return absl::OkStatus();
 }

@@ -2,8 +2,8 @@
 //
 // Place:       part of a Host, on its loop. It knows the groups only through its Listener.
 // Damage:      a failed read is only a suspicion (PX-CHECKSUM, PX-PASSING). The store is closed and
-//              examined. It is opened again if it reads well, and is set aside only if the fault
-//              lasts while the rest of the disk works.
+//              examined. It is opened again if it reads well. It is patched or set aside only if the
+//              fault lasts while the rest of the disk works. Row files are the Mender's concern.
 // Space:       a full disk first gets the work reserve, with which deletions and compactions free
 //              space. If that runs out too, the store stops writing, and the log gets its own
 //              reserve, because reads need lease votes. The store tries the disk again while some
@@ -42,6 +42,10 @@ class Disk {
     virtual void ReleaseViews() = 0;
     // The store has gone out of use, or is open again and may have lost its unsynced writes.
     virtual void StoreChanged() = 0;
+    // A read of a row file has failed, and the store stays in use (PX-MEND).
+    virtual void FileSuspected() = 0;
+    // The store was patched or set aside.
+    virtual void StoreDamaged() = 0;
     // The store has been failing for a while.
     virtual runtime::Task<void> HandOverAll() = 0;
     // Called repeatedly while the disk is full.
@@ -99,9 +103,11 @@ class Disk {
   void StoreStateChanged();
   // Whether a file has been unreadable for too long. The first call starts the clock.
   bool HasStayedUnreadable();
-  // Examines the closed store after `fault`, and sets it aside if it is damaged. OK means that it
+  // Examines the closed store after `fault`, and restores it if it is damaged. OK means that it
   // should be opened now. Never returns DATA_LOSS.
   runtime::Task<absl::Status> Remedy(ReplicaCensus census, absl::Status fault, bool at_opening);
+  // Patches the store, or else sets it aside.
+  runtime::Task<absl::Status> Restore(ReplicaCensus census, absl::Status damage);
   runtime::Task<absl::Status> SetStoreAside(ReplicaCensus census, absl::Status damage);
   // The caller goes on with CloseStore() and UseStoreAgain(), or with ReplaceStore().
   void StopUsingStore(absl::Status why);

@@ -274,6 +274,9 @@ class Group final : private Applier::Listener {
   // Pauses applying so that a merge can take over the group's rows. See Applier::Pause().
   bool PauseApplying(Slot slot) { return !ended_ && applier_.Pause(slot); }
   void ResumeApplying() { applier_.Resume(); }
+  // Holds applying back while damaged rows are replaced. See Applier::HoldBack().
+  runtime::Task<absl::Status> HoldApplying() { return applier_.HoldBack(); }
+  void ReleaseApplying() { applier_.Release(); }
   const AppliedState& applied_state() const { return applier_.state(); }
   void WroteVersions(size_t versions, Timestamp timestamp) override {
     garbage_collector_.Wrote(versions, timestamp);

@@ -135,7 +135,7 @@ absl::Status Group::CheckOnlyCopy() const {
   std::string file = home_.options().store.directory;
   if (storage::Store* const store = home_.store(); store != nullptr && store->status().ok()) {
     const storage::Damage damage =
-        storage::DamageIn((*store->database())->recorded_damage(), storage::StoredState(id_));
+        storage::DamageIn((*store->database())->RecordedDamage(), storage::StoredState(id_));
     if (!damage.empty()) file = damage.front().file;
   }
   return storage::OnlyCopyDamaged(file, absl::StrCat("shard ", id_.value()));

@@ -26,6 +26,7 @@
 #include "paxos/group_home.h"
 #include "paxos/host.h"
 #include "paxos/instruments.h"
+#include "paxos/mender.h"
 #include "paxos/message_batcher.h"
 #include "paxos/paxos.pb.h"
 #include "paxos/permits.h"
@@ -36,6 +37,7 @@
 #include "paxos/snapshot_shelf.h"
 #include "paxos/store_rescue.h"
 #include "paxos/support_keeper.h"
+#include "paxos/verifier.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/task_scope.h"
 #include "runtime/world/network.h"
@@ -48,7 +50,10 @@ namespace paxos {
 // An empty message that announces that the sender's disk is full.
 inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
-class Host::Core final : public MoveSite, private SupportKeeper::Listener, private Disk::Listener {
+class Host::Core final : public MoveSite,
+                         private SupportKeeper::Listener,
+                         private Disk::Listener,
+                         private Mender::Replicas {
  public:
   Core(runtime::World* world, truetime::TrueTime* truetime, StateMachineFactory factory,
        HostOptions options);
@@ -61,7 +66,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   runtime::Task<absl::StatusOr<std::shared_ptr<Group>>> CreateGroup(storage::GroupId id,
                                                                     Configuration configuration);
   std::shared_ptr<Group> FindGroup(storage::GroupId group) const override;
-  std::vector<std::shared_ptr<Group>> groups() const;
+  std::vector<std::shared_ptr<Group>> groups() const override;
   bool IsOver(storage::GroupId group) const { return over_.contains(group); }
   absl::Status status() const;
 
@@ -240,8 +245,12 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   ReplicaCensus TakeCensus() const override;
   void ReleaseViews() override { shelf_.DropAll(); }
   void StoreChanged() override;
+  void FileSuspected() override { mender_.Wake(); }
+  void StoreDamaged() override { instruments_.damaged_files.Add(); }
   runtime::Task<void> HandOverAll() override;
   void AnnounceFullDisk() override;
+  // Null if the store is not open, or has no known damage.
+  std::shared_ptr<const storage::KnownDamage> StoreDamage() const;
   // Returns DATA_LOSS if a group's only voter has lost data. The store must be usable.
   absl::Status CheckLoneReplicas() const;
   // Returns UNAVAILABLE if a voter has no state, and its group has no leader.
@@ -253,7 +262,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   runtime::Task<absl::Status> FallBackWhileRunning();
   runtime::Task<void> WatchSetAside();
   storage::StoreState ShownStoreState() const;
-  // Keeps the gauge isochron_store_state up to date.
+  // Keeps the gauges of the store's state up to date.
   runtime::Task<void> ShowStoreState();
 
   // --- Upkeep (host_upkeep.cc) ---
@@ -337,6 +346,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   Permits claims_{1};
   uint64_t takeovers_ = 0;
   SnapshotShelf shelf_;
+  Mender mender_{this, this};
+  Verifier verifier_{this};
   std::vector<runtime::Network::Registration> registrations_;
   bool closed_ = false;
   runtime::TaskScope scope_;

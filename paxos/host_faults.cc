@@ -78,6 +78,7 @@ ReplicaCensus Host::Core::TakeCensus() const {
 void Host::Core::StoreChanged() {
   for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
   if (store() != nullptr) scope_.Spawn(DiscardLeftovers());
+  mender_.Wake();
 }
 
 Task<void> Host::Core::DiscardLeftovers() {
@@ -128,12 +129,29 @@ void Host::Core::AnnounceFullDisk() {
 
 // --- What is missing ---
 
+std::shared_ptr<const storage::KnownDamage> Host::Core::StoreDamage() const {
+  const storage::Store* const store = disk_.store();
+  if (store == nullptr || !store->status().ok()) return nullptr;
+  return (*store->database())->damage().current();
+}
+
 absl::Status Host::Core::CheckLoneReplicas() const {
   for (const auto& [id, group] : groups_) RETURN_IF_ERROR(group->CheckOnlyCopy());
-  ASSIGN_OR_RETURN(const std::shared_ptr<storage::Database> database, disk_.store()->database());
-  if (database->recorded_damage().empty()) return absl::OkStatus();
-  // No keys here: this text is shown over HTTP.
-  return storage::OnlyCopyDamaged(database->recorded_damage().front().file, "some rows");
+  RETURN_IF_ERROR(disk_.store()->status());
+  const std::shared_ptr<const storage::KnownDamage> known = StoreDamage();
+  if (known == nullptr) return absl::OkStatus();
+  // Rows that all replicas have lost do not count. They would take all nodes out of service.
+  const storage::Damage all = known->All();
+  for (const auto& [id, group] : groups_) {
+    const std::optional<storage::KeySet> keys = group->keys();
+    if (!keys || !IsLone(group->replica().hard_state())) continue;
+    for (const storage::KeyRange& range : *keys) {
+      const storage::Damage found = storage::DamageIn(all, storage::StoredData(range));
+      // No keys here: this text is shown over HTTP.
+      if (!found.empty()) return storage::OnlyCopyDamaged(found.front().file, "some rows");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Host::Core::CheckLeaderlessReplicas() const {
@@ -154,15 +172,14 @@ absl::Status Host::Core::CheckLeaderlessReplicas() const {
 }
 
 std::optional<Slot> Host::Core::OldestForFallBack(const Group& group) const {
-  const storage::Store* const store = disk_.store();
-  if (store == nullptr || !store->status().ok() || !group.keys()) return std::nullopt;
-  const storage::Damage& damage = (*store->database())->recorded_damage();
-  if (storage::CheckAllRows(damage, *group.keys()).ok()) return std::nullopt;
+  const std::shared_ptr<const storage::KnownDamage> known = StoreDamage();
+  if (known == nullptr || !group.keys()) return std::nullopt;
+  if (storage::CheckAllRows(known->All(), *group.keys()).ok()) return std::nullopt;
   return Previous(group.truncated_before());
 }
 
 bool Host::Core::IsRestored() const {
-  if (!status().ok() || !unborn_.empty()) return false;
+  if (!status().ok() || StoreDamage() != nullptr || !unborn_.empty()) return false;
   return std::ranges::all_of(groups_, [](const auto& one) {
     const Group& group = *one.second;
     // A lone replica serves only after it has replayed all of its log.
@@ -187,7 +204,7 @@ Task<absl::Status> Host::Core::FallBackWhileRunning() {
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored,
                       co_await disk_.ReadStoredGroups());
   CO_ASSIGN_OR_RETURN(copies, ChooseCopies(std::move(copies), TakeCensus(), stored,
-                                           (*store()->database())->recorded_damage()));
+                                           (*store()->database())->RecordedDamage()));
   // A child that is being started has already read what the store has of it.
   std::erase_if(copies, [this](const auto& one) {
     return unborn_.contains(one.first) && unborn_.at(one.first).begins;
@@ -218,7 +235,7 @@ Task<absl::Status> Host::Core::FallBackWhileRunning() {
 storage::StoreState Host::Core::ShownStoreState() const {
   using storage::StoreState;
   const storage::Store* const store = disk_.store();
-  if (disk_.IsStoreDamaged()) return StoreState::kDamaged;
+  if (disk_.IsStoreDamaged() || StoreDamage() != nullptr) return StoreState::kDamaged;
   if (store != nullptr && store->status().ok() && !CheckLoneReplicas().ok()) {
     return StoreState::kDamaged;
   }
@@ -235,7 +252,13 @@ Task<void> Host::Core::ShowStoreState() {
     gauges[state] = &world_.metrics().GetGauge("isochron_store_state",
                                                "1 for the state that the store is in", labels);
   }
+  runtime::MetricLabels of_loop;
+  if (options_.number > 0) of_loop["loop"] = std::to_string(options_.number);
+  runtime::Gauge& unverified = world_.metrics().GetGauge(
+      "isochron_store_unverified_seconds",
+      "Time since the last complete verification of the store began, or since the start", of_loop);
   do {
+    unverified.Set(std::chrono::duration<double>(verifier_.unverified_for()).count());
     const storage::StoreState shown = ShownStoreState();
     for (const auto& [state, gauge] : gauges) gauge->Set(state == shown ? 1 : 0);
   } while ((co_await runtime::SleepFor(kSetAsidePause)).ok());
@@ -248,7 +271,8 @@ Task<void> Host::Core::WatchSetAside() {
   double copied = 0;
   while ((co_await runtime::SleepFor(kSetAsidePause)).ok()) {
     const MonotonicTime begin = executor_.Now();
-    const double copied_before = std::exchange(copied, instruments_.snapshot_bytes.value());
+    const double copied_before = std::exchange(
+        copied, instruments_.snapshot_bytes.value() + instruments_.mended_bytes.value());
     const bool watches = disk_.may_have_set_aside() && store() != nullptr && store()->status().ok();
     if (!watches || copied != copied_before) copied_at = begin;
     if (!watches) continue;
@@ -257,9 +281,12 @@ Task<void> Host::Core::WatchSetAside() {
       world_.log().Write(runtime::Severity::kError, "paxos.only_copy_damaged",
                          {{"what", lone.message()}, {"remedy", "isochron repair"}});
     }
-    const bool waits_in_vain =
-        begin - copied_at > kSnapshotWaitMax &&
-        std::ranges::any_of(groups_, [](const auto& one) { return !one.second->installed(); });
+    const std::shared_ptr<const storage::KnownDamage> known = StoreDamage();
+    const bool has_gaps = known != nullptr && !known->recorded.empty();
+    const auto lacks_state = [](const auto& one) { return !one.second->installed(); };
+    const bool waits_in_vain = (has_gaps && !known->lost.empty()) ||
+                               (begin - copied_at > kSnapshotWaitMax &&
+                                (has_gaps || std::ranges::any_of(groups_, lacks_state)));
     // The next round repeats what fails.
     if (IsRestored()) {
       (co_await disk_.RemoveOldestSetAside([this] { return IsRestored(); })).IgnoreError();

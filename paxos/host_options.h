@@ -36,7 +36,7 @@ struct HostOptions {
   ReplicaOptions replica;
   std::string log_directory = "log";
   storage::LogStoreOptions log;
-  // The directory defaults to "store". The host sets `state_changed` itself.
+  // The directory defaults to "store". The host sets its callbacks itself.
   storage::StoreOptions store;
   // Shared by the hosts of a node. If null, a full disk has no room for any write (PX-DISK-FULL).
   std::shared_ptr<storage::WorkReserve> work_reserve = nullptr;
@@ -109,6 +109,12 @@ struct HostOptions {
   // The combined rate limit of incoming snapshots; 0 means no limit.
   size_t copied_bytes_per_second = 60'000'000;
   Duration snapshot_idle_max = std::chrono::seconds(30);
+
+  // PX-VERIFY: the first pass over the store's files begins `verify_after` after the start. The
+  // others begin once in each `verify_period`, unless this rate makes them take longer.
+  Duration verify_after = std::chrono::minutes(10);
+  Duration verify_period = std::chrono::hours(24);
+  size_t verified_bytes_per_second = 4'000'000;
 
   // The limit on bytes waiting for the log. Above it, messages are dropped and senders retransmit.
   size_t save_bytes_max = 32 << 20;

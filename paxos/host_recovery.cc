@@ -5,6 +5,7 @@
 #include "paxos/calls.h"
 #include "paxos/catch_up.h"
 #include "paxos/host_core.h"
+#include "paxos/mend.h"
 #include "paxos/records.h"
 #include "runtime/base/check.h"
 #include "runtime/base/random.h"
@@ -122,6 +123,16 @@ void Host::Core::StartServing() {
                     [this](runtime::NodeId caller, wire::FetchSnapshotRequest request) {
                       return ServeFetchSnapshot(caller, std::move(request));
                     }));
+  registrations_.push_back(
+      ServeReplicas(&network, kFetchRows, options_.number,
+                    [this](runtime::NodeId, wire::FetchRowsRequest request) {
+                      std::shared_ptr<Group> group = FindGroup(storage::GroupId(request.group()));
+                      return ServeFetchRows(std::move(group), std::move(request));
+                    }));
+  registrations_.push_back(ServeReplicas(&network, kVerifyRows, options_.number,
+                                         [this](runtime::NodeId, wire::VerifyRowsRequest request) {
+                                           return verifier_.Serve(std::move(request));
+                                         }));
   registrations_.push_back(support_.Start(/*incarnation=*/requests_));
   scope_.Spawn(FindPeers());
   for (const std::shared_ptr<Group>& group : groups()) group->Begin();
@@ -132,6 +143,8 @@ void Host::Core::StartServing() {
   scope_.Spawn(WatchSetAside());
   scope_.Spawn(ShowStoreState());
   scope_.Spawn(ShrinkLogs());
+  scope_.Spawn(mender_.Run());
+  scope_.Spawn(verifier_.Run());
   BeginOrphans();
   for (const storage::GroupId id : leaving_) Vacate(id);
 }

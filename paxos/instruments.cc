@@ -41,6 +41,14 @@ Instruments::Instruments(runtime::Metrics& metrics)
                                    "Obsolete row versions that were collected", {})),
       folded(metrics.GetCounter("isochron_paxos_rows_folded_total",
                                 "Rows that folding wrote to row files", {})),
+      verified_bytes(metrics.GetCounter("isochron_store_verified_bytes_total",
+                                        "Bytes of the store that were read to look for damage",
+                                        {})),
+      damaged_files(metrics.GetCounter("isochron_store_damaged_files_total",
+                                       "Times that a file of the store was found damaged", {})),
+      mended_bytes(metrics.GetCounter("isochron_store_mended_bytes_total",
+                                      "Bytes that came from other replicas to mend damaged rows",
+                                      {})),
       commit_time(metrics.GetLatencyHistogram("isochron_paxos_commit_seconds",
                                               "From a proposal until it is applied here", {})) {}
 

@@ -30,6 +30,9 @@ struct Instruments {
   runtime::Counter& cuts;
   runtime::Counter& collected;
   runtime::Counter& folded;
+  runtime::Counter& verified_bytes;
+  runtime::Counter& damaged_files;
+  runtime::Counter& mended_bytes;
   runtime::LatencyHistogram& commit_time;
 };
 

@@ -55,6 +55,8 @@ runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> SnapshotShelf::Serve(
       runtime::Blocks::kLong);
   given->reading = false;
   given->reader.Used(runtime::Executor::Current().Now());
+  // The snapshot's view does not see a later mend, and must not keep the log from being truncated.
+  if (!chunk.ok() && !absl::IsInvalidArgument(chunk.status())) given_.erase(given->reader.id());
   CO_RETURN_IF_ERROR(chunk.status());
   wire::FetchSnapshotReply reply;
   reply.set_snapshot(given->reader.id());

@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
+#include "storage/file_names.h"
 #include "storage/repair/generation_writer.h"
+#include "storage/repair/table_patch.h"
 #include "storage/store/guards/generation.h"
+#include "storage/store/guards/whole_file.h"
 #include "storage/store/read_errors.h"
 
 namespace paxos {
@@ -16,9 +21,12 @@ namespace {
 using storage::Damage;
 using storage::GroupId;
 
+constexpr char kLostRowsFile[] = "lost-rows";
+
 bool MayStartEmpty(const ReplicaCensus& census) {
+  if (!census.HasLone() && !census.peers_mend) return true;
   // A replayed merge needs the other group's rows, so one whole history is not enough.
-  return !census.HasLone() || std::ranges::all_of(census.replicas, [&](const auto& one) {
+  return std::ranges::all_of(census.replicas, [&](const auto& one) {
     return !census.has_ended_group && census.HasWholeHistory(one.first);
   });
 }
@@ -28,7 +36,7 @@ absl::Status ReadAgain(leveldb::Env* files, const std::string& directory,
                        const absl::Status& fault) {
   ASSIGN_OR_RETURN(const std::string newest, storage::NewestGeneration(files, directory));
   ASSIGN_OR_RETURN(const bool set_aside, storage::IsSetAside(files, newest));
-  if (set_aside) return absl::DataLossError(newest);
+  if (set_aside) return absl::DataLossError(fault.message());
   if (const std::optional<std::string> path = storage::UnreadableFile(fault)) {
     const absl::Status read = storage::ReadThrough(files, *path);
     return storage::UnreadableFile(read) ? absl::DataLossError(read.message()) : read;
@@ -37,6 +45,44 @@ absl::Status ReadAgain(leveldb::Env* files, const std::string& directory,
   absl::Status read = storage::CheckTables(files, newest);
   if (read.ok()) read = storage::CheckWriteAheadLogs(files, newest);
   return storage::UnreadableFile(read) ? absl::DataLossError(read.message()) : read;
+}
+
+// A witness has keys, but no rows.
+absl::StatusOr<storage::KeySet> RowsInStore(const storage::StoredGroup& group) {
+  if (group.applied.empty()) return KeysOf(group);
+  ASSIGN_OR_RETURN(const AppliedState applied, DecodeAppliedState(group.applied));
+  if (applied.witness) return storage::KeySet::None();
+  return KeysOf(group);
+}
+
+// The part of `gaps` that lies in the rows of stored groups. Nullopt if a patch would destroy what
+// only a rescue can bring back.
+absl::StatusOr<std::optional<Damage>> GapsToMend(storage::Salvage* store, const Damage& gaps,
+                                                 const ReplicaCensus& census) {
+  // The census lacks a replica that is moving to this host.
+  std::set<GroupId> stored;
+  const auto add = [&stored](const std::string& key, absl::string_view) -> absl::Status {
+    ASSIGN_OR_RETURN(const GroupId id, storage::GroupOfStoredKey(key));
+    stored.insert(id);
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(store->ForEachInTables(storage::StoredApplied(), add));
+  RETURN_IF_ERROR(store->ForEachInTables(storage::StoredGroups(), add));
+  Damage to_mend;
+  for (const GroupId id : stored) {
+    ASSIGN_OR_RETURN(const storage::StoredGroup group, ReadStoredGroup(store, id));
+    ASSIGN_OR_RETURN(const storage::KeySet rows, RowsInStore(group));
+    for (const storage::KeyRange& range : rows) {
+      const Damage found = storage::DamageIn(gaps, storage::StoredData(range));
+      if (found.empty()) continue;
+      const auto replica = census.replicas.find(id);
+      if (replica == census.replicas.end() || replica->second.lone || census.MayReplay(id)) {
+        return std::nullopt;
+      }
+      to_mend.insert(to_mend.end(), found.begin(), found.end());
+    }
+  }
+  return to_mend;
 }
 
 // Copies the groups of a damaged generation into the next one.
@@ -82,15 +128,18 @@ class Rescue {
     const GroupId id = group.group;
     const bool lone = census_.replicas.at(id).lone;
     ASSIGN_OR_RETURN(const storage::KeySet rows, KeysOf(group));
+    ASSIGN_OR_RETURN(const storage::KeySet copied, RowsInStore(group));
     ASSIGN_OR_RETURN(const Ranges state, StateOf(id));
     ASSIGN_OR_RETURN(const std::optional<std::string> bad_state, FindBadState(group, state));
     Damage bad_rows;
-    for (const storage::KeyRange& range : rows) {
+    for (const storage::KeyRange& range : copied) {
       std::ranges::copy(storage::DamageIn(found_, storage::StoredData(range)),
                         std::back_inserter(bad_rows));
     }
-    if ((bad_state || !bad_rows.empty()) && MayReplayAlone(id)) return absl::OkStatus();
-    if (bad_state || (!lone && !bad_rows.empty())) {
+    if ((bad_state || !bad_rows.empty()) && !has_merge_ && census_.MayReplay(id)) {
+      return absl::OkStatus();
+    }
+    if (bad_state || (!lone && !census_.peers_mend && !bad_rows.empty())) {
       // The group counts as not installed, and keeps its claim on the keys.
       to_.Put(storage::GroupKey(id),
               storage::EncodeGroupRecord({.install = storage::InstallMark{0, rows, ""}}));
@@ -99,7 +148,7 @@ class Rescue {
     }
     remaining_.insert(remaining_.end(), bad_rows.begin(), bad_rows.end());
     for (const storage::KeyRange& stored : state) RETURN_IF_ERROR(to_.Copy(&from_, stored));
-    for (const storage::KeyRange& range : rows) {
+    for (const storage::KeyRange& range : copied) {
       RETURN_IF_ERROR(to_.Copy(&from_, storage::StoredData(range)));
     }
     return absl::OkStatus();
@@ -120,16 +169,6 @@ class Rescue {
     return std::nullopt;
   }
 
-  // A replay must neither need nor write the rows of another group.
-  bool MayReplayAlone(GroupId id) const {
-    const auto is_split = [id](const auto& one) {
-      const GroupId parent = one.second.founding ? one.second.founding->parent : GroupId();
-      return parent == id || (one.first == id && parent != GroupId());
-    };
-    return !has_merge_ && !census_.has_ended_group && census_.HasWholeHistory(id) &&
-           std::ranges::none_of(census_.replicas, is_split);
-  }
-
   const ReplicaCensus& census_;
   const VacantStateFinder find_vacant_;
   storage::Salvage& from_;
@@ -137,7 +176,7 @@ class Rescue {
   std::string short_log_;  // The file to blame if a state is older than the start of its log.
   bool has_merge_ = false;
   Damage found_;
-  Damage remaining_;  // Damage that neither peers nor the log can repair.
+  Damage remaining_;  // The damage that the next generation records.
 };
 
 }  // namespace
@@ -165,6 +204,14 @@ bool ReplicaCensus::HasWholeHistory(GroupId group) const {
     group = replica.founding->parent;
   }
   return true;
+}
+
+bool ReplicaCensus::MayReplay(GroupId group) const {
+  const auto is_split = [group](const auto& one) {
+    const GroupId parent = one.second.founding ? one.second.founding->parent : GroupId();
+    return parent == group || (one.first == group && parent != GroupId());
+  };
+  return !has_ended_group && HasWholeHistory(group) && std::ranges::none_of(replicas, is_split);
 }
 
 bool ReplicaCensus::HasLone() const {
@@ -203,6 +250,29 @@ absl::Status ExamineStore(leveldb::Env* files, const std::string& directory,
   return read;
 }
 
+absl::StatusOr<bool> PatchStore(leveldb::Env* files, const std::string& directory,
+                                const ReplicaCensus& census) {
+  ASSIGN_OR_RETURN(const std::string newest, storage::NewestGeneration(files, directory));
+  ASSIGN_OR_RETURN(const bool set_aside, storage::IsSetAside(files, newest));
+  if (set_aside || !census.peers_mend) return false;
+  ASSIGN_OR_RETURN(const std::unique_ptr<storage::Salvage> store,
+                   storage::Salvage::OpenTables(files, newest, storage::Salvage::Logs::kPrefix));
+  std::map<std::string, Damage> by_table;
+  for (const storage::DamagedRange& gap : store->damage()) {
+    if (!storage::StoredData({}).Contains(gap.stored)) return false;
+    by_table[gap.file].push_back(gap);
+  }
+  ASSIGN_OR_RETURN(const auto to_mend, GapsToMend(store.get(), store->damage(), census));
+  if (by_table.empty() || !to_mend || !store->bad_log().empty()) return false;
+  for (const auto& [path, gaps] : by_table) {
+    Damage recorded = *to_mend;
+    std::erase_if(recorded, [&gaps](const auto& one) { return one.file != gaps.front().file; });
+    ASSIGN_OR_RETURN(const bool patched, storage::PatchTable(files, newest, gaps, recorded));
+    if (!patched) return false;
+  }
+  return true;
+}
+
 absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
                                         const ReplicaCensus& census,
                                         VacantStateFinder find_vacant) {
@@ -218,8 +288,33 @@ absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::Stor
     ASSIGN_OR_RETURN(auto to, storage::GenerationWriter::Open(files, path, options));
     return Rescue(&census, find_vacant, from.get(), &to).Run(damaged, set_aside.size() == 1);
   };
-  RETURN_IF_ERROR(storage::FillNextGeneration(files, options.directory, fill));
+  absl::Status filled = storage::FillNextGeneration(files, options.directory, fill);
+  // Without room for a copy, the node can still vote and fetch its shards one by one.
+  if (absl::IsResourceExhausted(filled) && !census.HasLone()) {
+    filled = storage::StartNextGeneration(files, options.directory);
+  }
+  RETURN_IF_ERROR(filled);
   return damaged;
+}
+
+absl::Status WriteLostRows(leveldb::Env* files, const std::string& directory,
+                           const storage::KeySet& rows) {
+  if (rows.empty()) return storage::RemoveDurably(files, directory, kLostRowsFile);
+  Damage ranges;
+  for (const storage::KeyRange& range : rows) ranges.push_back({storage::StoredData(range), ""});
+  std::string bytes = storage::EncodeDamage(ranges);
+  storage::Seal(kLostRowsFile, &bytes);
+  return storage::WriteWholeFile(files, directory, kLostRowsFile, bytes);
+}
+
+absl::StatusOr<storage::KeySet> ReadLostRows(leveldb::Env* files, const std::string& directory) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> sealed,
+                   storage::ReadWholeFile(files, absl::StrCat(directory, "/", kLostRowsFile)));
+  if (!sealed) return storage::KeySet::None();
+  // The node writes a damaged list again when it runs.
+  const absl::StatusOr<absl::string_view> bytes = storage::Unseal(kLostRowsFile, *sealed);
+  ASSIGN_OR_RETURN(const Damage ranges, storage::DecodeDamage(bytes.value_or("")));
+  return storage::DamagedRows(ranges);
 }
 
 }  // namespace paxos

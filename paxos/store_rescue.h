@@ -1,18 +1,20 @@
 // Replaces a damaged store without deleting the last copy of anything (PX-LAST-COPY).
 //
-// The damaged generation is set aside. If peers or the log can restore every group, the next
-// generation is empty. Otherwise it gets the intact data, group by group:
+// Unless its tables can be patched, the damaged generation is set aside. If the logs can restore
+// every group, the next generation is empty. Otherwise it gets the intact data, group by group:
 //
 //   not damaged                          copied
-//   damaged, and has another voter       left out; a snapshot restores it
-//   lone, and its log can restore it     left out; the log is replayed
-//   lone, with damaged rows              copied; reads of these rows are refused
-//   lone, with damaged state             left out and refused, until `isochron repair`
+//   its log can restore it               left out; the log is replayed
+//   damaged rows                         copied; these rows are refused until they are mended
+//   damaged state, and another voter     left out; a snapshot restores it
+//   damaged state, and lone              left out and refused, until `isochron repair`
 //
-// A replica is lone if its group has no other voter.
+// A replica is lone if its group has no other voter. Below level 4 nothing is mended, so damaged
+// rows count as damaged state unless the replica is lone. A store without such a one starts empty.
 #ifndef PAXOS_STORE_RESCUE_H_
 #define PAXOS_STORE_RESCUE_H_
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -28,6 +30,9 @@
 
 namespace paxos {
 
+// How long a file must stay unreadable before it counts as damaged.
+inline constexpr Duration kUnreadableMax = std::chrono::seconds(15);
+
 bool IsLone(const HardState& state);
 
 // A node's replicas, as recorded in its log.
@@ -42,10 +47,13 @@ struct ReplicaCensus {
   bool HasLone() const;
   // Whether the logs of the group and of those that it was split from all reach back to slot 1.
   bool HasWholeHistory(storage::GroupId group) const;
+  // Whether the group's log can restore it without needing or writing the rows of another group.
+  bool MayReplay(storage::GroupId group) const;
 
   std::map<storage::GroupId, Entry> replicas;
   // A group has ended here. Its rows may be another group's now, and are in no log.
   bool has_ended_group = false;
+  bool peers_mend = false;  // The cluster's level allows PX-MEND.
 };
 
 // Reads a group's applied state and GroupRecord, as far as they survive.
@@ -68,10 +76,22 @@ enum class Suspicion : uint8_t {
 absl::Status ExamineStore(leveldb::Env* files, const std::string& directory,
                           const absl::Status& fault, Suspicion suspicion);
 
+// Patches the bad blocks of the store's tables in place, if they held only rows that other replicas
+// can supply (PX-MEND). Returns false if the store must be rescued instead. It must be closed.
+// Blocks on the disk, for as long as it takes to read the tables.
+absl::StatusOr<bool> PatchStore(leveldb::Env* files, const std::string& directory,
+                                const ReplicaCensus& census);
+
 // The store must be closed. Returns the generation that was set aside. Blocks on the disk, for as
 // long as it takes to copy the store. After an error or a crash it can be called again.
 absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
                                         const ReplicaCensus& census, VacantStateFinder find_vacant);
+
+// The rows that no replica had when the node last asked. `isochron repair` may give those up.
+// `directory` is that of the store. Both block on the disk.
+absl::Status WriteLostRows(leveldb::Env* files, const std::string& directory,
+                           const storage::KeySet& rows);
+absl::StatusOr<storage::KeySet> ReadLostRows(leveldb::Env* files, const std::string& directory);
 
 }  // namespace paxos
 

@@ -19,6 +19,7 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/catalog/records/catalog_records.h"
 #include "sql/engine/rows/key_names.h"
+#include "storage/features.h"
 #include "storage/key_encoding.h"
 #include "storage/repair/generation_writer.h"
 #include "storage/store/guards/generation.h"
@@ -83,6 +84,7 @@ class LoopRepair {
   Task<absl::StatusOr<RepairReport>> Run(bool accept_data_loss) {
     const std::vector<storage::RecoveredGroup> groups = log_.TakeRecovered();
     for (const storage::RecoveredGroup& found : groups) CO_RETURN_IF_ERROR(census_.Add(found));
+    census_.peers_mend = data_.identity().levels.current >= runtime::feature::kMending.level;
     CO_RETURN_IF_ERROR(CheckStore());
     CO_RETURN_IF_ERROR(TakeBack());
     CO_ASSIGN_OR_RETURN(report_.set_aside, storage::SetAsideGenerations(&files_, store_.directory));
@@ -199,6 +201,22 @@ class LoopRepair {
     return absl::OkStatus();
   }
 
+  // Moves the damage that another replica may mend into `to_mend_`.
+  absl::Status SpareMendable(Salvage* newest, storage::Damage* recorded) {
+    ASSIGN_OR_RETURN(const storage::KeySet lost, paxos::ReadLostRows(&files_, store_.directory));
+    for (const auto& [group, replica] : census_.replicas) {
+      if (replica.lone) continue;
+      ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(newest, group));
+      ASSIGN_OR_RETURN(const storage::KeySet keys, paxos::KeysOf(stored));
+      for (const storage::KeyRange& rows : keys.Without(lost)) {
+        const storage::KeyRange spared = storage::StoredData(rows);
+        std::ranges::move(storage::DamageIn(*recorded, spared), std::back_inserter(to_mend_));
+        *recorded = storage::DamageOutside(*recorded, spared);
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status DescribeLosses() {
     ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
     ASSIGN_OR_RETURN(auto tables, SalvageTables(newest));
@@ -208,7 +226,12 @@ class LoopRepair {
     }
     if (!catalog_ || catalog_->tables().empty()) catalog_.emplace(0, tables);
     const sql::Catalog& catalog = *catalog_;
-    ASSIGN_OR_RETURN(const storage::Damage recorded, newest->RecordedDamage());
+    ASSIGN_OR_RETURN(storage::Damage recorded, newest->RecordedDamage());
+    RETURN_IF_ERROR(SpareMendable(newest, &recorded));
+    for (const storage::DamagedRange& one : to_mend_) {
+      report_.to_mend.push_back(
+          absl::StrCat(NameDamagedRows(catalog, storage::RowsIn(one.stored)), " (", one.file, ")"));
+    }
     DescribeRows(catalog, recorded, {});
     for (const Planned& one : planned_) {
       ASSIGN_OR_RETURN(Salvage* const from, Read(one.generation));
@@ -264,7 +287,8 @@ class LoopRepair {
       for (const auto& [key, value] : one.repair.changes)
         value ? to.Put(key, *value) : to.Delete(key);
     }
-    RETURN_IF_ERROR(to.Finish({}));
+    RETURN_IF_ERROR(to.Finish(to_mend_));
+    RETURN_IF_ERROR(paxos::WriteLostRows(&files_, store_.directory, storage::KeySet::None()));
     for (const std::string& generation : report_.set_aside) {
       RETURN_IF_ERROR(storage::KeepForOperator(&files_, generation));
     }
@@ -281,6 +305,7 @@ class LoopRepair {
   std::map<std::string, std::unique_ptr<Salvage>> salvages_;  // Keyed by store generation.
   std::vector<Planned> planned_;
   std::vector<std::string> leftovers_;
+  storage::Damage to_mend_;
   RepairReport report_;
 };
 
@@ -306,6 +331,7 @@ Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions o
     std::ranges::move(report->losses, std::back_inserter(all.losses));
     std::ranges::move(report->set_aside, std::back_inserter(all.set_aside));
     std::ranges::move(report->needs_peers, std::back_inserter(all.needs_peers));
+    std::ranges::move(report->to_mend, std::back_inserter(all.to_mend));
     all.taken_back.merge(report->taken_back);
   }
   co_return all;

@@ -1,5 +1,5 @@
-// Repair: abandons the damaged data of a stopped node's lone replicas, whose groups have no other
-// voter (PX-LAST-COPY).
+// Repair: abandons the damaged data of a stopped node that has no other copy (PX-LAST-COPY). That
+// is the damage of lone replicas, and the rows that the other replicas lacked when the node asked.
 //
 // It checks every file of the store. As the node would, it sets a damaged generation aside, and
 // takes back what reads well in those that are set aside. With the operator's consent it then makes
@@ -31,6 +31,8 @@ struct RepairReport {
   std::map<uint64_t, std::string> taken_back;
   // The shards whose replica here has no state, and that have other voters.
   std::vector<uint64_t> needs_peers;
+  // The damaged rows that another replica may have, one sentence per range. They are not given up.
+  std::vector<std::string> to_mend;
 };
 
 runtime::Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions options);

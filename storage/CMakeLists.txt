@@ -9,6 +9,8 @@ add_floor(
           log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc
           repair/generation_writer.cc repair/salvage.cc repair/salvage_files.cc repair/table_walk.cc
+          repair/mend.cc repair/table_patch.cc repair/verify.cc store/guards/known_damage.cc
+          store/guards/patch_list.cc
           store/scans/block_scan.cc store/extents/extent_set.cc store/extents/file_opener.cc
           store/extents/file_rows.cc store/upkeep/fold.cc store/upkeep/fold_plan.cc
           store/extents/merged_iterator.cc store/extents/row_files.cc

@@ -45,13 +45,17 @@ std::string DescribeLosses(const cluster::RecoveryReport& report) {
   for (const std::string& keys : report.lost) {
     absl::StrAppend(&text, "LOST, no replica left: ", absl::Utf8SafeCHexEscape(keys), "\n");
   }
+  for (const std::string& keys : report.outdated) {
+    absl::StrAppend(&text, "DAMAGED, taken from an older replica: ", absl::Utf8SafeCHexEscape(keys),
+                    "\n");
+  }
   absl::StrAppend(&text, "Transactions with an unknown outcome, rolled back: ", report.in_doubt,
                   "\nCommitted transactions that survive only in part: ", report.partial, "\n");
   if (report.cut) {
     absl::StrAppend(&text, "To keep transactions whole, ALL commits after ",
                     FormatLogTime(*report.cut), " are left out (see --keep-partial).\n");
   }
-  if (!report.lost.empty() || (report.partial > 0 && !report.cut)) {
+  if (!report.lost.empty() || !report.outdated.empty() || (report.partial > 0 && !report.cut)) {
     text +=
         "Tables may disagree with each other and with their indexes. Check the data, and drop "
         "and create the indexes again.\n";

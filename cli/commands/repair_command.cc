@@ -28,6 +28,11 @@ std::string DescribeStore(const server::RepairReport& report) {
                     "These shards have no usable copy here, and need one from another node: ",
                     absl::StrJoin(report.needs_peers, ", "), ".\n");
   }
+  if (!report.to_mend.empty()) {
+    text += "These rows are damaged here, and another replica may have them:\n";
+  }
+  for (const std::string& rows : report.to_mend)
+    absl::StrAppend(&text, "  ", Printable(rows), "\n");
   return text;
 }
 
@@ -50,7 +55,7 @@ class RepairCommand final : public Command {
     if (!report.ok()) return Refuse(report.status());
     std::fputs(DescribeStore(*report).c_str(), stdout);
     if (report->losses.empty()) {
-      std::puts(report->needs_peers.empty()
+      std::puts(report->needs_peers.empty() && report->to_mend.empty()
                     ? "Nothing has to be given up. Start the node."
                     : "This node cannot repair them. Start it with the others.");
       return kExitOk;

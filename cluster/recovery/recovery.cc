@@ -71,6 +71,7 @@ class Recovery {
   absl::StatusOr<std::vector<storage::Row>> NextPage(const Piece& piece, KeyRange* rest) const;
   absl::Status ReadSystemRows();
   absl::Status AddSystemRow(storage::Row row);
+  const Piece& PieceAt(const storage::Key& key) const;
   RecoveryReport Report() const;
   std::vector<KeyRange> NewRanges() const;
   Task<absl::Status> OpenTarget();
@@ -172,9 +173,15 @@ absl::StatusOr<std::vector<storage::Row>> Recovery::NextPage(const Piece& piece,
 }
 
 absl::Status Recovery::ReadSystemRows() {
-  for (const Piece& piece : plan_.pieces) {
+  for (const Piece& piece : plan_.sources) {
     KeyRange rest = txn::Intersection(piece.range, storage::SystemRange());
     if (!rest.empty() && piece.replica == nullptr) {
+      const auto has_damage = [&rest](const auto& one) { return one->damaged().Overlaps(rest); };
+      if (std::ranges::any_of(survivors_, has_damage)) {
+        return absl::DataLossError(
+            "some of the rows that define the tables are damaged in all of these directories: add "
+            "another with --from, or give them up with isochron repair");
+      }
       const std::vector<std::string> set_aside = SetAside();
       return absl::FailedPreconditionError(absl::StrCat(
           "none of these directories has a replica of the system shard, which defines the tables",
@@ -200,6 +207,11 @@ absl::Status Recovery::AddSystemRow(storage::Row row) {
   return absl::OkStatus();
 }
 
+const RecoveryPlan::Piece& Recovery::PieceAt(const storage::Key& key) const {
+  const auto is_not_after = [&key](const Piece& piece) { return piece.range.start <= key; };
+  return *std::prev(std::ranges::partition_point(plan_.pieces, is_not_after));
+}
+
 RecoveryReport Recovery::Report() const {
   RecoveryReport report;
   for (const auto& survivor : survivors_) {
@@ -210,11 +222,15 @@ RecoveryReport Recovery::Report() const {
   report.in_doubt = plan_.in_doubt.size();
   report.partial = plan_.partial.size();
   if (read_at_ != Timestamp::Max()) report.cut = read_at_;
-  for (const Piece& piece : plan_.pieces) {
-    if (piece.replica == nullptr) {
-      std::ranges::move(contents_.describe_loss(piece.range), std::back_inserter(report.lost));
-      continue;
+  for (const Piece& source : plan_.sources) {
+    if (source.replica == nullptr) {
+      std::ranges::move(contents_.describe_loss(source.range), std::back_inserter(report.lost));
+    } else if (source.through < PieceAt(source.range.start).through) {
+      std::ranges::move(contents_.describe_loss(source.range), std::back_inserter(report.outdated));
     }
+  }
+  for (const Piece& piece : plan_.pieces) {
+    if (piece.replica == nullptr) continue;
     std::vector<std::string> names = contents_.describe(piece.range);
     if (names.empty()) continue;
     report.shards.push_back({.group = piece.replica->group,
@@ -273,7 +289,7 @@ Task<absl::Status> Recovery::WriteRows(std::vector<storage::Row> rows) {
 
 Task<absl::Status> Recovery::CopyRows() {
   CO_RETURN_IF_ERROR(co_await WriteRows(system_rows_));
-  for (const Piece& piece : plan_.pieces) {
+  for (const Piece& piece : plan_.sources) {
     if (piece.replica == nullptr) continue;
     for (const KeyRange& keys : contents_.keys) {
       KeyRange rest = txn::Intersection(piece.range, keys);

@@ -69,6 +69,8 @@ struct RecoveryReport {
   // The replicas that were taken back, each with the generation in which it was set aside.
   std::vector<std::pair<storage::GroupId, std::string>> taken_back;
   std::vector<std::string> lost;  // Key ranges without any surviving replica.
+  // Key ranges that are damaged in the newest replica, and come from an older one.
+  std::vector<std::string> outdated;
   // The numbers of in-doubt and of partly surviving transactions; see RecoveryPlan.
   size_t in_doubt = 0;
   size_t partial = 0;

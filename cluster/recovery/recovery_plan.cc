@@ -26,7 +26,7 @@ class RecoveryPlanner {
   Task<absl::StatusOr<RecoveryPlan>> Plan();
 
  private:
-  void ChoosePieces();
+  std::vector<RecoveryPlan::Piece> ChoosePieces(bool avoids_damage);
   const txn::PreparedTransaction* FindPrepared(GroupId group, const TransactionId& id) const;
   absl::StatusOr<std::optional<txn::Outcome>> FindOutcome(const TransactionId& id) const;
   std::optional<txn::Outcome> InferOutcome(const txn::PreparedTransaction& coordinator) const;
@@ -58,14 +58,15 @@ RecoveryPlanner::RecoveryPlanner(const Survivors& survivors) {
 }
 
 Task<absl::StatusOr<RecoveryPlan>> RecoveryPlanner::Plan() {
-  ChoosePieces();
+  plan_.pieces = ChoosePieces(/*avoids_damage=*/false);
+  plan_.sources = ChoosePieces(/*avoids_damage=*/true);
   for (const SurvivingReplica* const replica : all_) CO_RETURN_IF_ERROR(ResolvePrepared(*replica));
   for (const auto& [group, replica] : newest_) CO_RETURN_IF_ERROR(co_await FindPartial(replica));
   co_return std::move(plan_);
 }
 
 // Survivors may disagree about splits and merges. Both raise the generation of the keys involved.
-void RecoveryPlanner::ChoosePieces() {
+std::vector<RecoveryPlan::Piece> RecoveryPlanner::ChoosePieces(bool avoids_damage) {
   using Extent = SurvivingReplica::Extent;
   using Source = std::pair<const SurvivingReplica*, const Extent*>;
   std::vector<Source> sources;
@@ -80,16 +81,19 @@ void RecoveryPlanner::ChoosePieces() {
   // Each source overwrites the older ones in its ranges. The ranges of shards are finite.
   std::map<storage::Key, Source> by_start = {{storage::Key(), Source()}};
   for (const Source& source : sources) {
-    for (const storage::KeyRange& range : source.second->shard.keys) {
+    storage::KeySet keys = source.second->shard.keys;
+    if (avoids_damage) keys = keys.Without(source.first->node->damaged());
+    for (const storage::KeyRange& range : keys) {
       const Source behind = std::prev(by_start.upper_bound(range.end))->second;
       const auto end = by_start.try_emplace(range.end, behind).first;
       by_start.erase(by_start.lower_bound(range.start), end);
       by_start[range.start] = source;
     }
   }
+  std::vector<RecoveryPlan::Piece> pieces;
   for (const auto& [start, source] : by_start) {
-    if (!plan_.pieces.empty()) plan_.pieces.back().range.end = start;
-    RecoveryPlan::Piece& piece = plan_.pieces.emplace_back();
+    if (!pieces.empty()) pieces.back().range.end = start;
+    RecoveryPlan::Piece& piece = pieces.emplace_back();
     piece.range.start = start;
     piece.replica = source.first;
     if (piece.replica == nullptr) continue;
@@ -99,6 +103,7 @@ void RecoveryPlanner::ChoosePieces() {
       if (member.voter && holders_[piece.replica->group].contains(member.node)) ++piece.voters_left;
     }
   }
+  return pieces;
 }
 
 const txn::PreparedTransaction* RecoveryPlanner::FindPrepared(GroupId group,

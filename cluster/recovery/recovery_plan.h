@@ -25,6 +25,8 @@ struct RecoveryPlan {
 
   // The pieces are sorted and cover all keys.
   std::vector<Piece> pieces;
+  // The same, but damaged rows come from the next best replica, or from none.
+  std::vector<Piece> sources;
   // Prepared transactions whose outcome no survivor can tell. Their writes are left out.
   std::set<txn::TransactionId> in_doubt;
   // Committed transactions of which a lagging replica lacks its part.

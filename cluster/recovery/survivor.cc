@@ -8,6 +8,8 @@
 #include "paxos/records.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/world/world.h"
+#include "storage/repair/verify.h"
+#include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
 #include "storage/store/read_errors.h"
 #include "txn/kernel/stamp.h"
@@ -26,6 +28,12 @@ constexpr size_t kRecentOutcomes = 1024;
 
 Slot SlotAfter(Slot slot) { return Slot(slot.value() + 1); }
 
+// A repair without consent gives nothing up, and copies what is intact.
+absl::Status NeedsRepair(const absl::Status& error) {
+  if (!absl::IsDataLoss(error)) return error;
+  return absl::DataLossError(absl::StrCat(error.message(), "; run isochron repair first"));
+}
+
 // PX-PASSING: a replica that reads well in a generation that was set aside has survived too.
 absl::StatusOr<paxos::TakenBack> TakeBack(leveldb::Env* files, const std::string& directory,
                                           const std::vector<storage::RecoveredGroup>& in_log) {
@@ -35,8 +43,8 @@ absl::StatusOr<paxos::TakenBack> TakeBack(leveldb::Env* files, const std::string
   paxos::ReplicaCensus census;
   for (const storage::RecoveredGroup& found : in_log) RETURN_IF_ERROR(census.Add(found));
   absl::StatusOr<paxos::TakenBack> taken = paxos::FallBack(files, {.directory = directory}, census);
-  if (!absl::IsDataLoss(taken.status())) return taken;
-  return absl::DataLossError(absl::StrCat(taken.status().message(), "; run isochron repair first"));
+  RETURN_IF_ERROR(NeedsRepair(taken.status()));
+  return taken;
 }
 
 // Whether every outcome in `command` agrees with `state`. A disagreement means that an earlier
@@ -83,7 +91,10 @@ Task<absl::Status> Survivor::Open(runtime::World* world, std::shared_ptr<const D
   std::vector<storage::RecoveredGroup> in_log = log_->TakeRecovered();
   CO_ASSIGN_OR_RETURN(taken_back_, TakeBack(files, path + "/store", in_log));
   CO_ASSIGN_OR_RETURN(set_aside_, storage::SetAsideGenerations(files, path + "/store"));
-  CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(world, {.directory = path + "/store"}));
+  auto opened = co_await storage::Store::Open(world, {.directory = path + "/store"});
+  CO_RETURN_IF_ERROR(NeedsRepair(opened.status()));
+  store_ = *std::move(opened);
+  CO_RETURN_IF_ERROR(FindDamage());
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
   if (!data_->known().shards().empty()) last_group_ = data_->known().shards().rbegin()->first;
   for (storage::RecoveredGroup& group : in_log) {
@@ -93,6 +104,23 @@ Task<absl::Status> Survivor::Open(runtime::World* world, std::shared_ptr<const D
     CO_RETURN_IF_ERROR(co_await AddReplica(std::move(group), at == stored.end() ? nullptr : &*at));
   }
   co_return absl::OkStatus();
+}
+
+absl::Status Survivor::FindDamage() {
+  ASSIGN_OR_RETURN(const std::shared_ptr<storage::Database> database, store_->database());
+  ASSIGN_OR_RETURN(const auto parts, storage::ListFileParts(database.get(), {}));
+  for (const storage::FilePart& part : parts) {
+    if (part.is_table) {
+      ASSIGN_OR_RETURN(const storage::Verified table,
+                       storage::VerifyFilePart(database.get(), part));
+      RETURN_IF_ERROR(NeedsRepair(table.fault));
+    } else {
+      RETURN_IF_ERROR(storage::InspectRowFile(database.get(), part.number, part.keys).status());
+    }
+  }
+  if (const auto known = database->damage().current())
+    damaged_ = storage::DamagedRows(known->All());
+  return absl::OkStatus();
 }
 
 Task<void> Survivor::Close() {
@@ -142,16 +170,25 @@ Task<absl::Status> Survivor::AddReplica(storage::RecoveredGroup log,
 
 Task<absl::Status> Survivor::ContinueFrom(Survivor* other) {
   for (SurvivingReplica& replica : replicas_) {
-    if (!other->witnessed_.contains(replica.group)) continue;
+    const bool of_witness = other->witnessed_.contains(replica.group);
+    const std::optional<Slot> last =
+        of_witness ? other->witnessed_.at(replica.group) : other->LastOfDamaged(replica.group);
+    if (!last || other == this) continue;
     replica.extents.pop_back();
-    CO_RETURN_IF_ERROR(co_await Borrow(other, &replica));
+    CO_RETURN_IF_ERROR(co_await Borrow(other, *last, &replica));
+    if (of_witness && replica.last >= *last) ++replica.witnesses;
     replica.extents.push_back(OwnExtent(replica));
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Survivor::Borrow(Survivor* witness, SurvivingReplica* replica) {
-  const Slot last = witness->witnessed_.at(replica->group);
+std::optional<Slot> Survivor::LastOfDamaged(GroupId group) const {
+  const auto replica = std::ranges::find(replicas_, group, &SurvivingReplica::group);
+  if (replica == replicas_.end() || !damaged_.Overlaps(replica->state->rows())) return std::nullopt;
+  return Slot(replica->last.value() - replica->borrowed.size());
+}
+
+Task<absl::Status> Survivor::Borrow(Survivor* lender, Slot last, SurvivingReplica* replica) {
   const auto visit = [this, replica](const paxos::AcceptedEntry& one) -> absl::StatusOr<bool> {
     // If the logs differ in the replica's last slot, they do not continue each other.
     if (one.slot == replica->last) return one.entry.timestamp == replica->through;
@@ -159,10 +196,7 @@ Task<absl::Status> Survivor::Borrow(Survivor* witness, SurvivingReplica* replica
     if (continues) replica->borrowed.push_back(one);
     return continues;
   };
-  CO_RETURN_IF_ERROR(
-      co_await witness->ReadLog(replica->group, std::max(replica->last, Slot(1)), last, visit));
-  if (replica->last >= last) ++replica->witnesses;
-  co_return absl::OkStatus();
+  co_return co_await lender->ReadLog(replica->group, std::max(replica->last, Slot(1)), last, visit);
 }
 
 Task<absl::Status> Survivor::ReadLog(GroupId group, Slot first, Slot last, EntryVisitor visit) {

@@ -53,7 +53,7 @@ struct SurvivingReplica {
   // Transactions without an outcome here, including their writes in ranges that were split off.
   std::map<txn::TransactionId, txn::PreparedTable::Entry> prepared;
   std::unique_ptr<txn::ShardState> state;
-  // The entries up to `last` that came from witnesses, and the witnesses that have no newer ones.
+  // The entries up to `last` that came from other logs, and the witnesses that have no newer ones.
   std::vector<paxos::AcceptedEntry> borrowed = {};
   size_t witnesses = 0;
 };
@@ -67,7 +67,8 @@ class Survivor {
   runtime::Task<absl::Status> Open(runtime::World* world, std::shared_ptr<const DataDirectory> data,
                                    int loop);
   runtime::Task<void> Close();
-  // Continues the replay with the logs of the witnesses that `other` has.
+  // Continues the replay with the logs of the witnesses that `other` has, and of its replicas with
+  // damaged rows.
   runtime::Task<absl::Status> ContinueFrom(Survivor* other);
 
   const DataDirectory& data() const { return *data_; }
@@ -77,6 +78,8 @@ class Survivor {
   const std::map<storage::GroupId, std::string>& taken_back() const { return taken_back_; }
   // The generations of the store that are set aside.
   const std::vector<std::string>& set_aside() const { return set_aside_; }
+  // The keys whose rows the store cannot supply.
+  const storage::KeySet& damaged() const { return damaged_; }
   // The highest shard number that the node knows.
   storage::GroupId last_group() const { return last_group_; }
 
@@ -94,7 +97,12 @@ class Survivor {
  private:
   runtime::Task<absl::Status> AddReplica(storage::RecoveredGroup log,
                                          const storage::StoredGroup* stored);
-  runtime::Task<absl::Status> Borrow(Survivor* witness, SurvivingReplica* replica);
+  runtime::Task<absl::Status> Borrow(Survivor* lender, storage::Slot last,
+                                     SurvivingReplica* replica);
+  // Reads all files, and sets `damaged_`.
+  absl::Status FindDamage();
+  // The last slot of the log of a replica with damaged rows.
+  std::optional<storage::Slot> LastOfDamaged(storage::GroupId group) const;
   // Returns false if the entry does not continue the replica's history.
   absl::StatusOr<bool> Replay(const paxos::AcceptedEntry& accepted, SurvivingReplica* replica);
   void NoteChange(const txn::ShardChange& change, SurvivingReplica* replica);
@@ -106,6 +114,7 @@ class Survivor {
   std::map<storage::GroupId, storage::Slot> witnessed_;  // The last slot of each witness's log.
   std::map<storage::GroupId, std::string> taken_back_;
   std::vector<std::string> set_aside_;
+  storage::KeySet damaged_ = storage::KeySet::None();
   storage::GroupId last_group_;
   // Versions that the store may lack. A version without a value is a deletion.
   std::map<std::pair<storage::Key, runtime::Timestamp>, std::optional<std::string>> replayed_;

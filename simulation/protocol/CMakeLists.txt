@@ -17,7 +17,7 @@ add_floor(
           transactions/shard_watcher.cc transactions/transaction_client.cc
           transactions/transaction_cluster.cc transactions/transaction_node.cc
           scenarios/campaign.cc scenarios/deadlock_scenarios.cc scenarios/gossip_scenario.cc
-          scenarios/last_copy_scenario.cc scenarios/leap_scenario.cc
+          scenarios/last_copy_scenario.cc scenarios/leap_scenario.cc scenarios/mend_scenario.cc
           scenarios/neighbours_scenario.cc scenarios/paxos_liar_scenario.cc
           scenarios/paxos_reconfig_scenario.cc scenarios/paxos_scenario.cc
           scenarios/paxos_slow_scenario.cc scenarios/runtime_scenario.cc scenarios/scenarios.cc

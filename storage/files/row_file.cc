@@ -173,7 +173,7 @@ absl::StatusOr<std::shared_ptr<const BlockOutline>> RowFile::ReadOutline(
     size_t number, BlockCaching caching) const {
   if (auto cached = FindCached<BlockOutline>(number)) return cached;
   if (const auto block = FindCached<RowBlock>(number)) return block->shared_outline();
-  ASSIGN_OR_RETURN(std::shared_ptr<const BlockOutline> outline, LoadOutline(number));
+  ASSIGN_OR_RETURN(std::shared_ptr<const BlockOutline> outline, Blamed(LoadOutline(number)));
   if (caching == BlockCaching::kFill) AddToCache(number, outline);
   return outline;
 }
@@ -184,7 +184,8 @@ absl::StatusOr<std::shared_ptr<const RowBlock>> RowFile::ReadBlock(
   if (outline == nullptr) {
     ASSIGN_OR_RETURN(outline, ReadOutline(number, BlockCaching::kLeave));
   }
-  ASSIGN_OR_RETURN(std::shared_ptr<const RowBlock> block, LoadBlock(number, std::move(outline)));
+  ASSIGN_OR_RETURN(std::shared_ptr<const RowBlock> block,
+                   Blamed(LoadBlock(number, std::move(outline))));
   if (caching == BlockCaching::kFill) AddToCache(number, block);
   return block;
 }

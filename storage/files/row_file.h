@@ -58,6 +58,8 @@ class RowFile {
     uint64_t cache_id = 0;
     // Converts the error of a read. Without it, all such errors are UNAVAILABLE.
     std::function<absl::Status(const leveldb::Status&)> convert_error = {};
+    // Marks an error of ReadOutline() or ReadBlock() as one of this file.
+    std::function<absl::Status(const absl::Status&)> blame = {};
   };
 
   // These read and check the index. They fail like ParseFileIndex().
@@ -97,6 +99,11 @@ class RowFile {
   absl::Status Verify() const;
 
  private:
+  template <typename T>
+  absl::StatusOr<T> Blamed(absl::StatusOr<T> read) const {
+    if (read.ok() || !options_.blame) return read;
+    return options_.blame(read.status());
+  }
   absl::Status ReadIndex();
   // The result has room for the padding of a body.
   absl::StatusOr<std::string> ReadBytes(uint64_t offset, size_t size) const;

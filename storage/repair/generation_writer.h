@@ -28,7 +28,7 @@ class GenerationWriter {
 
   // What the generation held when it was opened, as long as nothing has been written.
   absl::StatusOr<std::vector<StoredGroup>> Groups() const;
-  const Damage& recorded_damage() const { return database_->recorded_damage(); }
+  Damage recorded_damage() const { return database_->RecordedDamage(); }
 
   // Changes that no Copy() or DeleteRange() separates are written atomically.
   void Put(const std::string& key, absl::string_view value) { batch_.PutStored(key, value); }

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/log/write_ahead_log.h"
 #include "storage/store/database.h"
 #include "storage/store/extents/file_opener.h"
+#include "storage/store/guards/patch_list.h"
 #include "storage/store/guards/write_chain.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_key.h"
@@ -32,10 +32,6 @@ absl::StatusOr<IntactRecords> ReadBatches(leveldb::Env* files, const std::string
   IntactRecords batches = ReadIntactRecords(content);
   batches.clean = batches.clean && read.ok();
   return batches;
-}
-
-std::string TablePath(const std::string& generation, uint64_t number) {
-  return absl::StrFormat("%s/%06d.ldb", generation, number);
 }
 
 }  // namespace
@@ -119,7 +115,16 @@ class Salvage::Merge {
 
 absl::StatusOr<std::unique_ptr<Salvage>> Salvage::Open(leveldb::Env* files,
                                                        const std::string& generation, Logs logs) {
+  ASSIGN_OR_RETURN(std::unique_ptr<Salvage> salvage, OpenTables(files, generation, logs));
+  RETURN_IF_ERROR(salvage->AddRowFiles(generation));
+  return salvage;
+}
+
+absl::StatusOr<std::unique_ptr<Salvage>> Salvage::OpenTables(leveldb::Env* files,
+                                                             const std::string& generation,
+                                                             Logs logs) {
   std::unique_ptr<Salvage> salvage(new Salvage(files));
+  salvage->generation_ = generation;
   RETURN_IF_ERROR(FromLevelDb(files->LockFile(generation + "/LOCK", &salvage->lock_)));
   ASSIGN_OR_RETURN(const Manifest manifest, ReadManifestOrTwin(files, generation));
   RETURN_IF_ERROR(salvage->AddTables(generation, manifest));
@@ -129,7 +134,6 @@ absl::StatusOr<std::unique_ptr<Salvage>> Salvage::Open(leveldb::Env* files,
   if (misses_batches || !manifest.IsUsable()) {
     salvage->damage_.push_back({AllStoredKeys(), manifest.IsUsable() ? generation : manifest.path});
   }
-  RETURN_IF_ERROR(salvage->AddRowFiles(generation));
   return salvage;
 }
 
@@ -312,7 +316,17 @@ absl::StatusOr<std::optional<std::string>> Salvage::Find(const std::string& stor
 
 absl::StatusOr<Damage> Salvage::RecordedDamage() {
   ASSIGN_OR_RETURN(const std::optional<std::string> bytes, Find(MetaKey(kDamageRecord)));
-  return DecodeDamage(bytes.value_or(""));
+  ASSIGN_OR_RETURN(Damage recorded, DecodeDamage(bytes.value_or("")));
+  ASSIGN_OR_RETURN(std::optional<std::string> count, Find(MetaKey(kPatchCountRecord)));
+  // The record may have had any entry of the list of patches.
+  if (!DamageIn(damage_, OneStoredKey(MetaKey(kDamageRecord))).empty()) count.reset();
+  absl::StatusOr<Damage> patched = ReadPatchList(&files_, generation_, count);
+  if (absl::IsDataLoss(patched.status()) || UnreadableFile(patched.status())) {
+    patched = Damage{{StoredData({}), PatchListPath(generation_)}};
+  }
+  RETURN_IF_ERROR(patched.status());
+  recorded.insert(recorded.end(), patched->begin(), patched->end());
+  return recorded;
 }
 
 }  // namespace storage

@@ -32,8 +32,6 @@ namespace storage {
 
 class ExtentSet;
 class FileOpener;
-struct Extent;
-struct FileEdit;
 
 class Salvage {
  public:
@@ -45,13 +43,17 @@ class Salvage {
   // `files` outlives the result.
   static absl::StatusOr<std::unique_ptr<Salvage>> Open(leveldb::Env* files,
                                                        const std::string& generation, Logs logs);
+  // The same without the row files. Only Find(), ForEachInTables() and the damage may be used.
+  static absl::StatusOr<std::unique_ptr<Salvage>> OpenTables(leveldb::Env* files,
+                                                             const std::string& generation,
+                                                             Logs logs);
   ~Salvage();
   Salvage(const Salvage&) = delete;
   Salvage& operator=(const Salvage&) = delete;
 
   // The key ranges that are damaged in this generation's files.
   const Damage& damage() const { return damage_; }
-  // Returns the damaged ranges that an earlier salvage recorded in the store.
+  // Returns the damaged ranges that an earlier salvage or patch recorded in the store.
   absl::StatusOr<Damage> RecordedDamage();
   // The first write-ahead log with a bad record. Empty if there is none.
   const std::string& bad_log() const { return bad_log_; }
@@ -89,12 +91,11 @@ class Salvage {
   // --- Row files: salvage_files.cc ---
 
   absl::Status AddRowFiles(const std::string& generation);
-  // Notes the extent's damage, and cuts it out in `unreadable`.
-  absl::Status VerifyExtent(const Extent& extent, FileEdit* unreadable);
   // The keys that a file may hold, whose record is lost.
   absl::StatusOr<KeyRange> KeysOfUnrecorded(uint64_t number) const;
 
   leveldb::Env& files_;
+  std::string generation_;
   std::unique_ptr<leveldb::Env> reindexed_;  // Holds rebuilt tables in memory.
   size_t reindexed_bytes_ = 0;
   leveldb::FileLock* lock_ = nullptr;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "storage/repair/salvage.h"
+#include "storage/repair/verify.h"
 #include "storage/store/extents/extent_set.h"
 #include "storage/store/extents/file_opener.h"
 #include "storage/store/extents/file_rows.h"
@@ -57,7 +58,12 @@ absl::Status Salvage::AddRowFiles(const std::string& generation) {
       }));
   FileEdit unreadable;
   for (const std::shared_ptr<const Extent>& extent : recorded) {
-    RETURN_IF_ERROR(VerifyExtent(*extent, &unreadable));
+    Verified verified;
+    RETURN_IF_ERROR(VerifyExtent(*opener_, *extent, {}, &verified));
+    for (const BadBlock& block : verified.blocks) {
+      damage_.push_back({StoredData(block.keys), block.path});
+      unreadable.cuts.push_back({block.keys, block.file});
+    }
     // A later record may have cut the extent.
     const Damage hides = DamageIn(of_records, OneStoredKey(FileKey(extent->file->number)));
     if (!hides.empty()) damage_.push_back({extent->stored, hides.front().file});
@@ -72,28 +78,6 @@ absl::Status Salvage::AddRowFiles(const std::string& generation) {
     if (hides.empty() || numbers.contains(number)) continue;
     ASSIGN_OR_RETURN(const KeyRange keys, KeysOfUnrecorded(number));
     damage_.push_back({StoredData(keys), hides.front().file});
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Salvage::VerifyExtent(const Extent& extent, FileEdit* unreadable) {
-  const auto lose = [&](const KeyRange& keys) {
-    damage_.push_back({StoredData(keys), opener_->PathOf(extent.file->number)});
-    unreadable->cuts.push_back({keys, extent.file->number});
-  };
-  absl::StatusOr<std::shared_ptr<const RowFile>> file;
-  ASSIGN_OR_RETURN(const bool opens,
-                   ReadsIntact([&] { return (file = opener_->Open(*extent.file)).status(); }));
-  if (!opens) {
-    lose(extent.keys);
-    return absl::OkStatus();
-  }
-  const std::vector<BlockEntry>& blocks = (*file)->blocks();
-  for (size_t i = 0; i < blocks.size(); ++i) {
-    const KeyRange keys = extent.Within({Key(blocks[i].first_key), KeyAfter(blocks[i].last_key)});
-    if (keys.empty()) continue;
-    ASSIGN_OR_RETURN(const bool intact, ReadsIntact([&] { return (*file)->VerifyBlock(i); }));
-    if (!intact) lose(keys);
   }
   return absl::OkStatus();
 }
@@ -123,7 +107,7 @@ absl::Status Salvage::ForEachFile(const KeyRange& stored, const RowFileOptions& 
 }
 
 absl::Status Salvage::ForEach(const KeyRange& stored, const Visitor& visit) {
-  if (extents_->empty() || !RowsOfStored(stored)) return ForEachInTables(stored, visit);
+  if (!RowsOfStored(stored) || extents_->empty()) return ForEachInTables(stored, visit);
   const std::unique_ptr<leveldb::Iterator> none(leveldb::NewEmptyIterator());
   MergedIterator rows(none.get(), extents_.get(), opener_.get(), BlockCaching::kLeave);
   rows.Seek(stored.start);

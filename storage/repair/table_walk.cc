@@ -105,7 +105,47 @@ class OneBlockTable final : public leveldb::RandomAccessFile {
   std::string bytes_;
 };
 
+// A table in memory, whose bad blocks become empty when LevelDB reads them.
+class BlankingTable final : public leveldb::RandomAccessFile {
+ public:
+  explicit BlankingTable(std::string* content) : content_(*content) {}
+
+  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result,
+                       char* scratch) const override {
+    if (offset > content_.size() || size > content_.size() - offset) {
+      return leveldb::Status::Corruption("a block lies outside its table");
+    }
+    if (is_open_ && size >= kEmptyBlockBytes + kBlockTrailerBytes) {
+      std::string block = content_.substr(offset, size - sizeof(uint32_t));
+      if (MaskCrc32c(Crc32c(block)) != ReadFixed32(&content_[offset + block.size()])) {
+        // Zeros are an uncompressed block without restart points, and so without entries.
+        block.assign(block.size(), '\0');
+        AppendFixed32(MaskCrc32c(Crc32c(block)), &block);
+        content_.replace(offset, size, block);
+      }
+    }
+    *result = {scratch, content_.copy(scratch, size, offset)};
+    return leveldb::Status::OK();
+  }
+
+  void ReadAll() {
+    leveldb::Table* opened = nullptr;
+    if (!leveldb::Table::Open(TableOptions(), this, content_.size(), &opened).ok()) return;
+    const std::unique_ptr<leveldb::Table> table(opened);
+    is_open_ = true;
+    const std::unique_ptr<leveldb::Iterator> it(table->NewIterator({}));
+    it->SeekToFirst();
+    while (it->Valid()) it->Next();
+  }
+
+ private:
+  std::string& content_;
+  bool is_open_ = false;  // From then on, each read is of one data block and its trailer.
+};
+
 }  // namespace
+
+void BlankBadBlocks(std::string* content) { BlankingTable(content).ReadAll(); }
 
 absl::StatusOr<bool> ReindexTable(absl::string_view content, leveldb::Env* files,
                                   const std::string& path) {

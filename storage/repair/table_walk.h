@@ -59,6 +59,10 @@ class TableWalk {
 absl::StatusOr<bool> ReindexTable(absl::string_view content, leveldb::Env* files,
                                   const std::string& path);
 
+// Replaces each data block of a table that fails its checksum with an empty one. It does nothing if
+// the index is lost.
+void BlankBadBlocks(std::string* content);
+
 }  // namespace storage
 
 #endif  // STORAGE_REPAIR_TABLE_WALK_H_

@@ -4,6 +4,7 @@
 #include <leveldb/env.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,7 @@
 #include "storage/store/guards/key_order.h"
 #include "storage/store/guards/manifest.h"
 #include "storage/store/guards/memory_overlay.h"
+#include "storage/store/guards/patch_list.h"
 
 namespace storage {
 namespace {
@@ -106,7 +108,7 @@ absl::Status FromLevelDb(const leveldb::Status& status) {
 
 Database::Database(leveldb::Env* files, DatabaseOptions options)
     : overlay_(options.in_memory ? NewMemoryOverlay(files) : nullptr),
-      files_(options.in_memory ? overlay_.get() : files, options.read_failed),
+      files_(options.in_memory ? overlay_.get() : files, options.read_failed, options.is_mended),
       options_(std::move(options)),
       cache_(options_.block_cache != nullptr ? options_.block_cache
                                              : std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(
@@ -142,6 +144,7 @@ absl::Status Database::OpenAndCheck() {
   RETURN_IF_ERROR(row_files_->Load(leveldb_.get()));
   // LevelDB has synced all that it has recovered, unless it works in memory.
   if (!in_memory()) row_files_->RemoveLeftovers();
+  RETURN_IF_ERROR(RecordPatches());
   return UpgradeFormat();
 }
 
@@ -198,7 +201,7 @@ absl::Status Database::CheckFormat() {
 absl::Status Database::UpgradeFormat() {
   const std::string key = MetaKey(kFormatName);
   ASSIGN_OR_RETURN(const std::optional<std::string> found, ReadRecord(nullptr, key));
-  std::string format = FormatRecord(row_files_->current().number > 0, recorded_damage_);
+  std::string format = FormatRecord(row_files_->current().number > 0, RecordedDamage());
   if (found == format) return absl::OkStatus();
   Seal(key, &format);
   leveldb::WriteBatch batch;
@@ -210,8 +213,32 @@ absl::Status Database::ReadDamage() {
   ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
                    ReadRecord(nullptr, MetaKey(kDamageRecord)));
   if (!bytes) return absl::DataLossError("the store has lost its list of damaged ranges");
-  ASSIGN_OR_RETURN(recorded_damage_, DecodeDamage(*bytes));
+  ASSIGN_OR_RETURN(const Damage recorded, DecodeDamage(*bytes));
+  damage_.Change([&recorded](KnownDamage* known) { known->recorded = recorded; });
   return absl::OkStatus();
+}
+
+absl::Status Database::RecordPatches() {
+  const std::string key = MetaKey(kPatchCountRecord);
+  ASSIGN_OR_RETURN(const std::optional<std::string> count, ReadRecord(nullptr, key));
+  ASSIGN_OR_RETURN(const Damage added, ReadPatchList(&files_, options_.directory, count));
+  if (added.empty()) return absl::OkStatus();
+  damage_.Change([&added](KnownDamage* known) {
+    known->recorded.insert(known->recorded.end(), added.begin(), added.end());
+  });
+  ApplyBatch batch{StoreEpoch()};
+  RecordDamage(RecordedDamage(), &batch);
+  batch.PutStored(key, AddToPatchCount(count, added));
+  return Write(&batch);
+}
+
+Damage Database::RecordedDamage() const {
+  const std::shared_ptr<const KnownDamage> known = damage_.current();
+  return known == nullptr ? Damage() : known->recorded;
+}
+
+absl::StatusOr<Manifest> Database::ReadLiveManifest() const {
+  return ReadManifest(files_.target(), options_.directory);
 }
 
 void Database::RecordDamage(const Damage& damage, ApplyBatch* batch) const {
@@ -242,7 +269,7 @@ absl::Status Database::Write(ApplyBatch* batch) {
   RETURN_IF_ERROR(Readable());
   const bool edits = row_files_->BeginEdit(batch->file_edit(), &batch->changes());
   if (edits && row_files_->current().number == 0) {
-    batch->PutStored(MetaKey(kFormatName), FormatRecord(/*has_files=*/true, recorded_damage_));
+    batch->PutStored(MetaKey(kFormatName), FormatRecord(/*has_files=*/true, RecordedDamage()));
   }
   RETURN_IF_ERROR(WriteChanges(&batch->changes(), batch->adopted_ranges()));
   if (edits) row_files_->EndEdit();
@@ -322,6 +349,8 @@ absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, Group
                                        Installing installing) {
   RETURN_IF_ERROR(database->Readable());
   const uint64_t writes_ended = database->dead_stretches_.writes_ended();
+  // Damage is forgotten after the write that mends it, so it is read before the snapshot.
+  std::shared_ptr<const KnownDamage> damage = database->damage_.current();
   RowFiles::Pinned pinned = database->row_files_->Pin(database->leveldb_.get());
   View view(database, pinned.snapshot, group);
   view.extents_ = std::move(pinned.current.extents);
@@ -332,6 +361,8 @@ absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, Group
       view.extents_ = std::move(pinned.next.extents);
     }
   }
+  view.damage_ = std::move(damage);
+  if (view.damage_ != nullptr || database->has_hidden_) database->HideBadBlocks(&view);
   ASSIGN_OR_RETURN(const GroupRecord record, database->ReadGroupRecord(view.snapshot_, group));
   if (record.install.has_value() && installing == Installing::kRefused) {
     return absl::FailedPreconditionError(
@@ -341,8 +372,34 @@ absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, Group
   return view;
 }
 
+void Database::HideBadBlocks(View* view) {
+  const std::lock_guard lock(hidden_mutex_);
+  has_hidden_ =
+      view->damage_ != nullptr && !view->damage_->blocks.empty() && view->extents_ != nullptr;
+  if (!has_hidden_) {
+    hidden_ = nullptr;  // It would keep its files from being removed.
+    return;
+  }
+  if (hidden_ == nullptr || hidden_from_.lock() != view->extents_ ||
+      hidden_for_.lock() != view->damage_) {
+    FileEdit edit;
+    for (const BadBlock& bad : view->damage_->blocks) edit.cuts.push_back({bad.keys, bad.file});
+    std::map<uint64_t, ExtentSet::Changed> changed;
+    hidden_ = std::make_shared<const ExtentSet>(view->extents_->Edited(edit, &changed));
+    hidden_from_ = view->extents_;
+    hidden_for_ = view->damage_;
+  }
+  view->extents_ = hidden_->empty() ? nullptr : hidden_;
+}
+
 absl::Status Database::Judge(absl::Status status) {
+  if (status.ok()) return status;
   if (absl::IsUnavailable(status) || absl::IsDataLoss(status)) RETURN_IF_ERROR(files_.failure());
+  if (const std::optional<uint64_t> file = BlamedRowFile(status); file && is_mended()) {
+    damage_.Suspect(*file, status);
+    options_.suspected();
+    return absl::UnavailableError(status.message());
+  }
   if (absl::IsDataLoss(status) && !damaged_.exchange(true) && options_.read_failed) {
     options_.read_failed(status);
   }

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -22,6 +23,8 @@
 #include "storage/ids.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/guards/damage.h"
+#include "storage/store/guards/known_damage.h"
+#include "storage/store/guards/manifest.h"
 #include "storage/store/guards/manifest_twins.h"
 #include "storage/store/guards/write_chain.h"
 #include "storage/store/read_errors.h"
@@ -47,6 +50,10 @@ struct DatabaseOptions {
   int open_files_max = 1000;
   // Called from any thread when damage is first found, and when the disk first refuses a read.
   std::function<void(const absl::Status&)> read_failed = {};
+  // Whether the owner mends damage (PX-MEND). If so, the error of a row file only makes that file a
+  // suspect, and `suspected` is called. Both are called from any thread.
+  std::function<bool()> is_mended = {};
+  std::function<void()> suspected = {};
   // The files are only read, and all changes stay in memory.
   bool in_memory = false;
   uint64_t heavy_stretch = DeadStretches::kHeavy;
@@ -98,7 +105,8 @@ class Database {
   absl::StatusOr<GroupRecord> ReadGroupRecord(const leveldb::Snapshot* snapshot, GroupId group);
 
   // Returns a read's result, and marks the database as damaged on DATA_LOSS. If the disk has
-  // refused a read, that error replaces those that follow from it.
+  // refused a read, that error replaces those that follow from it. The error of a suspect row file
+  // becomes UNAVAILABLE.
   absl::Status Judge(absl::Status status);
   template <typename T>
   absl::StatusOr<T> Judge(absl::StatusOr<T> result) {
@@ -112,12 +120,20 @@ class Database {
   // Returns OK unless the database is retired or damaged, or the disk has refused a read.
   absl::Status Readable() const;
 
-  // The ranges that a salvage could not read. Refusing them does not make this database damaged.
-  const Damage& recorded_damage() const { return recorded_damage_; }
-  // Adds a record to `batch` that replaces recorded_damage() at the next opening.
+  // The rows that views refuse. Refusing them does not make this database damaged.
+  DamageLedger& damage() { return damage_; }
+  bool is_mended() const { return options_.is_mended && options_.is_mended(); }
+  // The ranges that a salvage could not read.
+  Damage RecordedDamage() const;
+  // Adds a record to `batch` that replaces RecordedDamage() at the next opening.
   // The batch must not add the store's first file.
   void RecordDamage(const Damage& damage, ApplyBatch* batch) const;
   bool in_memory() const { return options_.in_memory; }
+
+  const std::string& directory() const { return options_.directory; }
+  leveldb::Env& files() { return files_; }
+  // The list of tables. A read that meets a write of the list does not count against the disk.
+  absl::StatusOr<Manifest> ReadLiveManifest() const;
 
   DeadStretches& dead_stretches() { return dead_stretches_; }
   RowFiles& row_files() { return *row_files_; }
@@ -134,7 +150,10 @@ class Database {
   absl::Status UpgradeFormat();
   absl::Status CheckChain();
   absl::Status ReadDamage();
+  absl::Status RecordPatches();
   absl::Status WriteChanges(leveldb::WriteBatch* changes, const std::vector<KeyRange>& adopted);
+  // Cuts the bad blocks out of the extents of a view that has damage.
+  void HideBadBlocks(View* view);
 
   const std::unique_ptr<leveldb::Env> overlay_;  // Null unless in_memory().
   WatchedReads files_;
@@ -146,7 +165,13 @@ class Database {
   const std::unique_ptr<RowFiles> row_files_;
   WriteChain chain_;
   DeadStretches dead_stretches_;
-  Damage recorded_damage_;
+  DamageLedger damage_;
+  // The last result of HideBadBlocks(), and what it was made of.
+  std::mutex hidden_mutex_;
+  std::weak_ptr<const ExtentSet> hidden_from_;
+  std::weak_ptr<const KnownDamage> hidden_for_;
+  std::shared_ptr<const ExtentSet> hidden_;
+  std::atomic<bool> has_hidden_{false};
   uint64_t log_bytes_dropped_ = 0;
   std::atomic<bool> damaged_{false};
   std::atomic<bool> retired_{false};

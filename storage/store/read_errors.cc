@@ -7,6 +7,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "storage/log/write_ahead_log.h"
@@ -17,6 +18,7 @@ namespace storage {
 namespace {
 
 constexpr char kUnreadableFilePayload[] = "isochron/unreadable-file";
+constexpr char kBlamedRowFilePayload[] = "isochron/row-file";
 constexpr size_t kReadThroughBytes = 256 << 10;
 
 // LevelDB reports the cause of an error only as the text of its errno.
@@ -97,6 +99,24 @@ std::optional<std::string> UnreadableFile(const absl::Status& error) {
   return std::string(*path);
 }
 
+absl::Status BlameRowFile(const absl::Status& error, uint64_t number, const std::string& path) {
+  if (!absl::IsDataLoss(error) && !UnreadableFile(error)) return error;
+  absl::Status blamed = error;
+  if (absl::IsDataLoss(error) && !absl::StrContains(error.message(), path)) {
+    blamed = absl::DataLossError(absl::StrCat(path, ": ", error.message()));
+  }
+  const std::string digits = absl::StrCat(number);
+  blamed.SetPayload(kBlamedRowFilePayload, absl::Cord(digits));
+  return blamed;
+}
+
+std::optional<uint64_t> BlamedRowFile(const absl::Status& error) {
+  const auto payload = error.GetPayload(kBlamedRowFilePayload);
+  uint64_t number = 0;
+  if (!payload || !absl::SimpleAtoi(std::string(*payload), &number)) return std::nullopt;
+  return number;
+}
+
 absl::Status ReadThrough(leveldb::Env* files, const std::string& path) {
   std::string content;
   const leveldb::Status read = absl::EndsWith(path, ".ldb") || absl::EndsWith(path, kRowFileSuffix)
@@ -163,7 +183,10 @@ leveldb::Status WatchedReads::NewRandomAccessFile(const std::string& path,
 }
 
 leveldb::Status WatchedReads::Note(leveldb::Status read, const std::string& path) {
-  if (!read.IsIOError() || IsShortage(read) || claimed_.exchange(true)) return read;
+  if (!read.IsIOError() || IsShortage(read)) return read;
+  const bool stays_local =
+      IsMediumError(read) && absl::EndsWith(path, kRowFileSuffix) && is_mended_ && is_mended_();
+  if (stays_local || claimed_.exchange(true)) return read;
   failure_ = FromRead(read, path);
   failed_.store(true, std::memory_order_release);
   if (on_failure_) on_failure_(failure_);

@@ -9,6 +9,7 @@
 #include <leveldb/env.h>
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -25,6 +26,11 @@ absl::Status FromRead(const leveldb::Status& read, const std::string& path);
 // The file that the disk refused to read, if that caused `error`.
 std::optional<std::string> UnreadableFile(const absl::Status& error);
 
+// Marks damage or a medium error as the fault of one row file, and makes it name that file. Other
+// errors stay as they are.
+absl::Status BlameRowFile(const absl::Status& error, uint64_t number, const std::string& path);
+std::optional<uint64_t> BlamedRowFile(const absl::Status& error);
+
 // Reads all of a file. A file that does not exist counts as read.
 absl::Status ReadThrough(leveldb::Env* files, const std::string& path);
 // Writes a new file in `directory` and reads it back. If that fails, the whole disk is at fault,
@@ -38,9 +44,11 @@ absl::Status ProbeDisk(leveldb::Env* files, const std::string& directory);
 // store is opened again. Other files are read until two reads agree. Thread-safe.
 class WatchedReads final : public leveldb::EnvWrapper {
  public:
-  // `failed` is called once, on any thread, with failure(). It may be null.
-  WatchedReads(leveldb::Env* files, std::function<void(const absl::Status&)> failed)
-      : EnvWrapper(files), on_failure_(std::move(failed)) {}
+  // `failed` is called once, on any thread, with failure(). While `is_mended` returns true, a bad
+  // sector of a row file fails only its own reads. Both may be null.
+  WatchedReads(leveldb::Env* files, std::function<void(const absl::Status&)> failed,
+               std::function<bool()> is_mended)
+      : EnvWrapper(files), on_failure_(std::move(failed)), is_mended_(std::move(is_mended)) {}
 
   // The error of the first read that failed; OK if there is none.
   absl::Status failure() const {
@@ -59,6 +67,7 @@ class WatchedReads final : public leveldb::EnvWrapper {
   leveldb::Status Note(leveldb::Status read, const std::string& path);
 
   const std::function<void(const absl::Status&)> on_failure_;
+  const std::function<bool()> is_mended_;
   std::atomic<bool> claimed_{false};  // The thread that sets this writes `failure_`.
   std::atomic<bool> failed_{false};
   absl::Status failure_;

@@ -15,6 +15,7 @@
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
+#include "storage/features.h"
 #include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
 #include "storage/store/guards/manifest.h"
@@ -160,6 +161,14 @@ Task<absl::Status> Store::OpenDatabase() {
       if (const std::shared_ptr<Link> link = weak.lock()) link->store->Failed(why);
     });
   };
+  if (options_.file_suspected) {
+    options.is_mended = [level = &world_.level()] { return AllowsMending(*level); };
+    options.suspected = [loop = &runtime::Executor::Current(), weak = std::weak_ptr<Link>(link_)] {
+      loop->Post([weak] {
+        if (const std::shared_ptr<Link> link = weak.lock()) link->store->options_.file_suspected();
+      });
+    };
+  }
   absl::StatusOr<std::shared_ptr<Database>> opened = co_await runtime::RunBlocking(
       &world_.blocking(),
       [files = &world_.files(), directory = options_.directory, options = std::move(options)] {
@@ -401,6 +410,24 @@ Task<absl::Status> Store::WriteBigAs(ApplyBatch batch, Durability durability) {
   co_return co_await WriteAs(std::move(batch), durability);
 }
 
+// Of two concurrent calls, the later may record the rows of the earlier as damaged again. That only
+// repeats a mend after the next opening.
+Task<absl::Status> Store::WriteAndVouch(ApplyBatch batch, KeySet rows, Durability durability) {
+  if (state_ != StoreState::kOpen) co_return status_;
+  const StoreEpoch epoch = batch.epoch();
+  const std::shared_ptr<const KnownDamage> known = database_->damage().current();
+  if (known != nullptr && !known->recorded.empty()) {
+    KnownDamage rest = *known;
+    rest.Forget(rows);
+    batch.PutStored(MetaKey(kDamageRecord), EncodeDamage(rest.recorded));
+  }
+  CO_RETURN_IF_ERROR(co_await WriteAs(std::move(batch), durability));
+  if (state_ == StoreState::kOpen && epoch_ == epoch) {
+    database_->damage().Change([&rows](KnownDamage* damage) { damage->Forget(rows); });
+  }
+  co_return absl::OkStatus();
+}
+
 // ---- Reading.
 
 absl::StatusOr<std::shared_ptr<Database>> Store::database() const {
@@ -454,7 +481,7 @@ Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeySet keys, st
                    EncodeGroupRecord({runtime::Timestamp::Min(), InstallMark{0, keys, ""}}));
     mark.changes().Delete(AppliedKey(group));
     for (const KeyRange& range : keys) mark.file_edit().cuts.push_back({range});
-    CO_RETURN_IF_ERROR(co_await WriteAs(std::move(mark), Durability::kSynced));
+    CO_RETURN_IF_ERROR(co_await WriteAndVouch(std::move(mark), keys, Durability::kSynced));
   }
   co_return co_await DeleteStored(group, StoredStateAndRows(group, keys), std::move(resume));
 }

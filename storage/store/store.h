@@ -11,8 +11,9 @@
 //              Call SyncApplied() before truncating the log.
 // Row files:   they are another physical form of versions (row_files.h). A batch may adopt one,
 //              and Fold() makes them from cold rows.
-// Damage:      all reads are verified (PX-CHECKSUM). Once any data is found corrupt or missing, the
-//              store serves nothing. Its owner closes it, sets it aside and opens the next
+// Damage:      all reads are verified (PX-CHECKSUM). A bad block of a row file fails only its own
+//              keys, if the owner mends them (paxos/mender.h). After any other corrupt or missing
+//              data, the store serves nothing. Its owner closes it, sets it aside and opens the next
 //              generation (paxos/store_rescue.h). Votes are safe in the log store meanwhile. A
 //              corrupt tail of LevelDB's own log looks like a torn write, so the store recovers an
 //              older prefix. The owner treats a state older than the group's log as lost.
@@ -91,6 +92,9 @@ struct StoreOptions {
   RowFileOptions files = {};
   // Called on the store's loop when state() has changed.
   std::function<void()> state_changed = {};
+  // Called on the store's loop when a read of a row file has failed. If it is set, the owner mends
+  // damaged rows from level 4 on (PX-MEND).
+  std::function<void()> file_suspected = {};
 };
 
 // The store's records of one group.
@@ -179,6 +183,10 @@ class Store {
   // Like WriteAs(), for a large background batch. It first waits up to a second for room in the
   // memtables, so that it does not stall other writers.
   runtime::Task<absl::Status> WriteBigAs(ApplyBatch batch, Durability durability);
+  // Like WriteAs(), for a batch that replaces `rows` or makes them unreadable. They no longer count
+  // as damaged afterwards.
+  runtime::Task<absl::Status> WriteAndVouch(ApplyBatch batch, KeySet rows,
+                                            Durability durability = Durability::kWritten);
   absl::StatusOr<std::shared_ptr<Database>> database() const;
   runtime::World& world() { return world_; }
 

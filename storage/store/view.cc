@@ -9,6 +9,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "storage/coding.h"
+#include "storage/faults.h"
 #include "storage/store/database.h"
 #include "storage/store/extents/file_rows.h"
 #include "storage/store/extents/merged_iterator.h"
@@ -23,8 +24,8 @@ namespace {
 
 absl::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-absl::Status CheckRow(const Damage& damage, absl::string_view key) {
-  return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
+absl::Status CheckRow(const View& view, absl::string_view key) {
+  return view.damage() == nullptr ? absl::OkStatus() : view.CheckIntact({Key(key), KeyAfter(key)});
 }
 
 // The caller must check the iterator's status.
@@ -60,6 +61,7 @@ View::View(View&& other) noexcept
       iterator_(std::move(other.iterator_)),
       extents_(std::move(other.extents_)),
       merged_(std::move(other.merged_)),
+      damage_(std::move(other.damage_)),
       group_(other.group_),
       horizon_(other.horizon_),
       writes_(other.writes_),
@@ -73,6 +75,7 @@ View& View::operator=(View&& other) noexcept {
   iterator_ = std::move(other.iterator_);
   extents_ = std::move(other.extents_);
   merged_ = std::move(other.merged_);
+  damage_ = std::move(other.damage_);
   group_ = other.group_;
   horizon_ = other.horizon_;
   writes_ = other.writes_;
@@ -96,6 +99,14 @@ absl::Status View::CheckHorizon(runtime::Timestamp at) const {
   return absl::OutOfRangeError(absl::StrCat(
       "a read at ", at.nanoseconds(), "ns is below the horizon of group ", group_.value(), ", ",
       horizon_.nanoseconds(), "ns: versions that it needs may have been collected"));
+}
+
+absl::Status View::CheckIntact(const KeyRange& rows) const {
+  if (damage_ == nullptr) return absl::OkStatus();
+  const Damage found = DamageIn(damage_->All(), StoredData(rows));
+  if (found.empty() || !database_->is_mended()) return CheckRows(found, rows);
+  RETURN_IF_ERROR(CheckAllRows(found, damage_->lost.Within(rows)));
+  return absl::UnavailableError(absl::StrCat(found.front().file, ": ", kMendingPhrase));
 }
 
 const ExtentSet& View::extents() const {
@@ -139,7 +150,7 @@ absl::Status View::IteratorStatus() {
 absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
                                                        runtime::Timestamp at) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(Caching::kFill));
-  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  RETURN_IF_ERROR(CheckRow(*this, key));
   const std::string sought = DataKey(key, at);
   it->Seek(sought);
   RETURN_IF_ERROR(IteratorStatus());
@@ -167,7 +178,7 @@ absl::Status View::FindInFiles(absl::string_view key, runtime::Timestamp at,
 absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
   RETURN_IF_ERROR(CheckHorizon(at));
   RETURN_IF_ERROR(database_->Readable());
-  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  RETURN_IF_ERROR(CheckRow(*this, key));
   DeadStretches& stretches = database_->dead_stretches();
   if (stretches.Covers(DataPrefix(key), {at, writes_.min})) {
     return std::optional<Cell>();
@@ -189,7 +200,7 @@ absl::StatusOr<std::optional<Version>> View::Newest(absl::string_view key) {
 absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runtime::Timestamp from,
                                                     size_t count_max) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
-  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  RETURN_IF_ERROR(CheckRow(*this, key));
   const std::string prefix = DataPrefix(key);
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
@@ -224,7 +235,7 @@ absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
 absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Timestamp since,
                                               bool only_deletions, size_t* steps) {
   RETURN_IF_ERROR(CheckHorizon(since));
-  RETURN_IF_ERROR(CheckRows(database_->recorded_damage(), range));
+  RETURN_IF_ERROR(CheckIntact(range));
   // Most searches are short, and a block of a file is too large to be read again for each.
   RETURN_IF_ERROR(leveldb_iterator(Caching::kLeave).status());
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));

@@ -4,8 +4,8 @@
 //   ASSIGN_OR_RETURN(std::optional<Cell> cell, view.Get(key, timestamp));
 //
 // Guarantees:  later writes are invisible. Every value is verified against a checksum that covers
-//              its key and timestamp (PX-CHECKSUM). A mismatch returns DATA_LOSS and marks the
-//              store as damaged.
+//              its key and timestamp (PX-CHECKSUM). A mismatch fails the read, and the store
+//              learns of it. Rows that were known to be damaged when the view began are refused.
 // Row files:   a view keeps the files that belong to its snapshot. No read shows where a row lies.
 // Horizon:     reads at a timestamp below the group's horizon are refused as OUT_OF_RANGE: versions
 //              that they need may have been collected. The newest version can always be read.
@@ -42,6 +42,7 @@ namespace storage {
 class Database;
 class ExtentSet;
 class MergedIterator;
+struct KnownDamage;
 
 // A row's value and the timestamp at which it was written.
 struct Cell {
@@ -138,6 +139,12 @@ class View {
   // OK, or OUT_OF_RANGE below the horizon.
   absl::Status CheckHorizon(runtime::Timestamp at) const;
 
+  // OK unless some of the rows are damaged. The error names the file. It is UNAVAILABLE while
+  // another replica may supply them (PX-MEND), and otherwise that of OnlyCopyDamaged().
+  absl::Status CheckIntact(const KeyRange& rows) const;
+  // Null if the store has no known damage.
+  const KnownDamage* damage() const { return damage_.get(); }
+
   // Internal to storage/. The iterator lives as long as the view and is shared with the reads
   // above. Scans of whole ranges use Caching::kLeave, so as not to evict cached blocks.
   Database& database() { return *database_; }
@@ -176,6 +183,7 @@ class View {
   std::unique_ptr<leveldb::Iterator> iterator_;  // Made by the first read that needs it.
   std::shared_ptr<const ExtentSet> extents_;     // Null if the store has no files.
   std::unique_ptr<MergedIterator> merged_;       // It uses the two above.
+  std::shared_ptr<const KnownDamage> damage_;
   GroupId group_;
   runtime::Timestamp horizon_;
   Writes writes_;

@@ -90,10 +90,12 @@ add_cluster_test(freed_disk alarms_test.py FullDisk)
 set_property(TEST cluster.freed_disk APPEND PROPERTY LABELS long)
 add_cluster_test(disks disks_test.py NodeAlone)
 add_cluster_test(damaged_row_files disks_test.py RowFiles)
+add_cluster_test(mended_row_files mend_test.py RowFiles)
+add_cluster_test(mended_tables mend_test.py Tables)
 add_cluster_test(failing_disks disks_test.py FailingDisk SmallDisks)
 add_cluster_test(joined_shard disks_test.py JoinedShard)
-set_property(TEST cluster.full_disk cluster.failing_disks cluster.joined_shard APPEND
-             PROPERTY LABELS long)
+set_property(TEST cluster.full_disk cluster.failing_disks cluster.joined_shard cluster.mended_tables
+             APPEND PROPERTY LABELS long)
 if(NOT ISOCHRON_SANITIZE)
   # A sanitizer intercepts the same system calls.
   add_library(failing_disk MODULE failing_disk.cc)

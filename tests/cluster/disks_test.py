@@ -269,21 +269,19 @@ class RowFiles(LoadedNode):
         self.assertEqual(digests(wide_rows()), self.node.sql(DIGESTS))
         until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
 
-    def test_a_recovery_names_the_damaged_survivor_and_works_after_its_repair(self):
+    def test_a_recovery_gives_up_only_the_rows_that_it_names(self):
         flip_bit(self.file)
         recovered = Node(ISOCHRON, os.path.dirname(self.node.data), 2)
         self.addCleanup(recovered.end)
         command = [ISOCHRON, "recover", "--from", self.node.data, "--to", recovered.data,
                    "--accept-data-loss"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, check=False)
-        self.assertIn(f"cannot recover from {self.node.data}: ", done.stderr)
-        shutil.rmtree(recovered.data)
-        self.assertEqual(0, repair(self.node, "--accept-data-loss")[0])
-        subprocess.run(command, check=True, timeout=LIMIT, stdout=subprocess.DEVNULL)
+        lost = re.search(r"LOST.*wide from \((\d+)\) to .*?\((\d+)\)", done.stdout)
+        first, last = map(int, lost.groups())
+        self.assertLess((last - first) * 5000, os.path.getsize(self.file))
         recovered.start()
-        left = set(recovered.sql(DIGESTS))
-        self.assertLess(left, set(digests(wide_rows())))
-        self.assertGreater(len(left), ROWS * 3 / 4)
+        loaded = digests(wide_rows())
+        self.assertEqual(loaded[:first] + loaded[last + 1 :], recovered.sql(DIGESTS))
 
 
 class JoinedShard(unittest.TestCase):

@@ -275,23 +275,44 @@ class BadSector(LoadedNodes):
             until("ready", lambda: get(node, "readyz").strip() == "ok")
 
 
-class RowFiles(ThreeNodes, BadSector):
+class RowFiles(ThreeNodes):
     # The files are compressed, so more writes must push them out of the log.
     LOADS = [("wide", ROWS), ("ballast", 150)]
     FILES = "*.rows"
     OFFSET = 100_000
 
+    def test_read_errors_on_all_nodes_pass(self):
+        self.start()
+        with self.fault("read", self.FILES):
+
+            def has_found_them():
+                psql(self.nodes[0], COUNT, timeout="300ms")
+                logs = "".join(pathlib.Path(node.log).read_text("utf-8") for node in self.nodes)
+                return re.search(r"paxos.block_damaged .*\.rows: Input/output error", logs)
+
+            until("the cause", has_found_them)
+            self.nodes[0].sql("INSERT INTO ballast VALUES (-1, NULL)")
+        self.expect_all_rows("000001")
+
+    def test_a_bad_sector_heals_from_peers(self):
+        self.start()
+        with self.fault("read", f"{self.nodes[0].data}/store/*/{self.FILES}", offset=self.OFFSET):
+            self.mend_everything()
+            self.assertIn(b"paxos.mended", pathlib.Path(self.nodes[0].log).read_bytes())
+        self.expect_all_rows("000001")
+
+    def mend_everything(self):
+        self.assertEqual(str(ROWS), psql(self.nodes[0], COUNT))
+        check = "SELECT problem FROM isochron.check('{wide}')"
+        until("a clean check", lambda: psql(self.nodes[0], check) == "")
+
     def test_files_that_are_cut_short_or_missing_heal_from_peers(self):
         for node, harm in zip(self.nodes, [lambda path: os.truncate(path, 1000), os.remove]):
             harm(max(glob.glob(f"{node.data}/store/000001/*.rows"), key=os.path.getsize))
         self.start()
-        for node in self.nodes[:2]:
-
-            def has_healed(node=node):
-                self.assertEqual(str(ROWS), psql(node, COUNT))
-                return generations(node) == ["000002"]
-
-            until("a new generation", has_healed)
+        self.mend_everything()
+        self.assertEqual(["000001"], generations(self.nodes[0]))
+        until("a new generation", lambda: generations(self.nodes[1]) == ["000002"])
         self.nodes[2].stop()
         self.assertEqual(str(ROWS), psql(self.nodes[0], COUNT))
 

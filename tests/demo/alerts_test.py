@@ -27,6 +27,8 @@ CASES = {
     "DiskFull": ('isochron_store_state state="full"', "0+0", "1+0"),
     "DiskFailing": ('isochron_log_state state="full"', "0+0", "1+0"),
     "StoreFailing": ('isochron_store_state state="damaged"', "0+0", "1+0"),
+    "FilesDamaged": ("isochron_store_damaged_files_total", "1+0", "0+1"),
+    "StoreUnverified": ("isochron_store_unverified_seconds", "9e4+60", "2e6+60"),
     "DataDamaged": ('isochron_sql_errors_total sqlstate="XX001"', "1+0", "0+1"),
     "MemoryHigh": ("isochron_memory_resident_bytes", "50+0", "95+0"),
     "ClockUnsafe": ('isochron_truetime_state state="unbounded"', "0+0", "1+0"),

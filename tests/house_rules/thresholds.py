@@ -33,7 +33,7 @@ FIXED = {
         kOpenMax kOverriddenRowsPerDeadKey kPairsMax kSamplesMax
         kSampleTouchesMax kSampledKeyBytesMax kTouchesMax kSentBytesMax kSliceBytesMax
         kSmallSegmentsMax kSpareKeyBytesMax kTableBytesMax kUnchargedKeysMax kUnmergedTablesMax
-        kVersionsPerBlock kWritesPerStrayMin
+        kVersionsPerBlock kWritesPerStrayMin verified_bytes_per_second
     """,
     "another option or threshold leads to the same code": """
         bytes_max chunk_bytes_max heavy_stretch kDeadKeysPerPage kEntriesPerStep

@@ -9,6 +9,7 @@ add_isochron_test(
     host_test.cc
     lag_test.cc
     log_meter_test.cc
+    mend_test.cc
     renewals_test.cc
     repair_test.cc
     roles_test.cc

@@ -59,7 +59,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
-        paxos-witness paxos-slow paxos-rest witnesses
+        paxos-witness paxos-slow paxos-rest witnesses mend
         ${transactional}
         hot-row reads reference large hand-over cycles wound-wait ${steered}
         routes planned give-way thresholds

@@ -104,6 +104,13 @@ std::vector<PassingFault> PassingFaults() {
        [](NodeWorld* node, Random* random, DiskFaults* on) {
          on->reads_zeros = PresentFiles(node, random, 1, true);
        }},
+      {"wrong-row-files", kAtOnce,
+       [](NodeWorld* node, Random* random, DiskFaults* on) {
+         on->reads_zeros = [present =
+                                PresentFiles(node, random, 0.7, false)](const std::string& path) {
+           return absl::EndsWith(path, ".rows") && present(path);
+         };
+       }},
       {"failing-writes", kNever, [](NodeWorld*, Random*, DiskFaults* on) { on->write_error = 1; }},
       {"failing-syncs", kNever, [](NodeWorld*, Random*, DiskFaults* on) { on->sync_error = 1; }},
   };

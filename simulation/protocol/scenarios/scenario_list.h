@@ -15,6 +15,7 @@ void RunLeapScenario(simulated::Universe* universe);
 void RunRuntimeScenario(simulated::Universe* universe);
 void RunStorageScenario(simulated::Universe* universe);
 void RunLastCopyScenario(simulated::Universe* universe);
+void RunMendScenario(simulated::Universe* universe);
 void RunPaxosScenario(simulated::Universe* universe);
 void RunPaxosReconfigScenario(simulated::Universe* universe);
 void RunPaxosWitnessScenario(simulated::Universe* universe);

@@ -89,7 +89,8 @@ Task<absl::StatusOr<std::string>> CheckJob::Run() {
     co_return absl::DataLossError("the arguments of a job are damaged");
   CO_RETURN_IF_ERROR(co_await Open());
   CO_ASSIGN_OR_RETURN(const CheckScope scope, ScopeOfCheck(*catalog_, request));
-  check::ReplicaCheck replicas(&node_.gateway(), catalog_.get(), &progress_, &*problems_);
+  check::ReplicaCheck replicas(&node_.world(), &node_.gateway(), catalog_.get(), &progress_,
+                               &*problems_);
   for (const auto& [id, table] : scope) {
     if (id.value() < progress_.object()) continue;
     CO_RETURN_IF_ERROR(co_await CheckObject(id, table, &replicas));

@@ -9,11 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "paxos/verifier.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/rows/key_names.h"
 #include "sql/engine/types/error.h"
+#include "storage/features.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/shard/refusal.h"
 
@@ -39,23 +41,24 @@ Task<absl::StatusOr<bool>> ReplicaCheck::Step(ObjectId id) {
   txn::KeyRange range = TableRange(id);
   if (!position.next().empty()) range.start = position.next();
   const runtime::MonotonicTime deadline = runtime::Now() + kPatience;
-  CO_ASSIGN_OR_RETURN(Answers answers, co_await Ask(range));
+  const Object* const owner = catalog_.Find(id);
+  CO_ASSIGN_OR_RETURN(Answers answers, co_await Ask(owner, range));
   while (!answers.failures.empty() && runtime::Now() < deadline) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
     // An ordinary read brings the map up to date.
     const std::unique_ptr<txn::ReadOnly> reads =
         gateway_.BeginReadOnly(txn::ReadBound::At(runtime::Timestamp(progress_.at())));
     CO_RETURN_IF_ERROR((co_await reads->Get({range.start})).status());
-    CO_ASSIGN_OR_RETURN(answers, co_await Ask(range));
+    CO_ASSIGN_OR_RETURN(answers, co_await Ask(owner, range));
   }
-  const Object* const owner = catalog_.Find(id);
   GiveUp(owner, answers);
   Compare(owner, answers);
   position.set_next(answers.end);
   co_return answers.end == range.end;
 }
 
-Task<absl::StatusOr<ReplicaCheck::Answers>> ReplicaCheck::Ask(txn::KeyRange range) {
+Task<absl::StatusOr<ReplicaCheck::Answers>> ReplicaCheck::Ask(const Object* owner,
+                                                              txn::KeyRange range) {
   const std::optional<txn::ShardLocation> shard = gateway_.map().Find(range.start);
   if (!shard) co_return txn::ReadError(txn::NoShard(range));
   const txn::ScanQuery query{.range = txn::Intersection(range, shard->range)};
@@ -69,6 +72,12 @@ Task<absl::StatusOr<ReplicaCheck::Answers>> ReplicaCheck::Ask(txn::KeyRange rang
         node, shard->group, runtime::Timestamp(progress_.at()), query);
     CO_RETURN_IF_ERROR(co_await runtime::Yield());  // A cancellation is no fault of the replica.
     if (absl::IsOutOfRange(page.status())) co_return txn::ReadError(page.status());
+    if (page.ok() || txn::RefusalOf(page.status())) {
+      const absl::Status verified = co_await VerifyFiles(owner, node, shard->group, query.range);
+      if (page.ok() && !verified.ok()) {
+        page = txn::Refuse(txn::Refusal::Kind::kNotNow, verified.message());
+      }
+    }
     if (!page.ok()) {
       answers.failures[node] = page.status();
       continue;
@@ -77,6 +86,27 @@ Task<absl::StatusOr<ReplicaCheck::Answers>> ReplicaCheck::Ask(txn::KeyRange rang
     answers.pages[node] = *std::move(page);
   }
   co_return answers;
+}
+
+Task<absl::Status> ReplicaCheck::VerifyFiles(const Object* owner, NodeId node,
+                                             storage::GroupId group, txn::KeyRange range) {
+  const bool is_done = verified_.contains(node) && verified_.at(node).Contains(range);
+  if (is_done || !storage::AllowsMending(world_.level())) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const std::vector<std::string> faults,
+                      co_await paxos::VerifyReplica(&world_.network(), node, group, range));
+  verified_[node] = range;
+  for (const std::string& fault : faults) {
+    problems_.Add(
+        owner,
+        {.object = absl::StrCat("shard ", group.value()),
+         .key = "",
+         .problem = absl::StrCat("the replica on node ", node.value(), " has a damaged file"),
+         .remedy = "The node mends it from another replica, if one has the rows. Check "
+                   "again, and run isochron repair if the problem stays.",
+         .detail = fault,
+         .for_superusers = true});
+  }
+  co_return absl::OkStatus();
 }
 
 void ReplicaCheck::GiveUp(const Object* owner, const Answers& answers) {

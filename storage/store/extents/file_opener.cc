@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
@@ -64,9 +63,20 @@ absl::StatusOr<OpenRowFile> FileOpener::Read(uint64_t number, RowFile::Options o
   uint64_t bytes = 0;
   RETURN_IF_ERROR(FromRead(files_.GetFileSize(path, &bytes), path));
   options.convert_error = [path](const leveldb::Status& read) { return FromRead(read, path); };
-  absl::StatusOr<OpenRowFile> file = RowFile::Open(std::move(source), bytes, std::move(options));
-  if (!absl::IsDataLoss(file.status())) return file;
-  return absl::DataLossError(absl::StrCat(path, ": ", file.status().message()));
+  options.blame = [number, path](const absl::Status& error) {
+    return BlameRowFile(error, number, path);
+  };
+  return RowFile::Open(std::move(source), bytes, std::move(options));
+}
+
+absl::StatusOr<OpenRowFile> FileOpener::OpenAnew(const StoredFile& file) const {
+  absl::StatusOr<OpenRowFile> opened =
+      Read(file.number, {.adopted = file.adopted, .cache = blocks_, .cache_id = file.cache_id});
+  if (opened.ok() && ((*opened)->bytes() != file.bytes || (*opened)->checksum() != file.checksum)) {
+    opened = absl::DataLossError("this is not the file that the store has recorded");
+  }
+  if (opened.ok()) return opened;
+  return BlameRowFile(opened.status(), file.number, PathOf(file.number));
 }
 
 absl::StatusOr<OpenRowFile> FileOpener::Open(const StoredFile& file) const {
@@ -76,13 +86,7 @@ absl::StatusOr<OpenRowFile> FileOpener::Open(const StoredFile& file) const {
     open_->Release(handle);
     return found;
   }
-  ASSIGN_OR_RETURN(
-      OpenRowFile opened,
-      Read(file.number, {.adopted = file.adopted, .cache = blocks_, .cache_id = file.cache_id}));
-  if (opened->bytes() != file.bytes || opened->checksum() != file.checksum) {
-    return absl::DataLossError(
-        absl::StrCat(PathOf(file.number), " is not the file that the store has recorded"));
-  }
+  ASSIGN_OR_RETURN(OpenRowFile opened, OpenAnew(file));
   const auto drop = [](const leveldb::Slice&, void* value) {
     delete static_cast<OpenRowFile*>(value);
   };

@@ -1,7 +1,7 @@
 // FileOpener: opens the row files of one generation, and keeps the most recently used ones open.
 //
 // Guarantees:  a file that is missing, or does not match its record, gives DATA_LOSS.
-//              Other errors are those of FromRead().
+//              Other errors are those of FromRead(). All have passed BlameRowFile().
 // Bounded:     by `open_max`, in which a file with a large index counts as several. A file that a
 //              caller still holds stays open.
 // Concurrency: thread-safe. It blocks on the disk.
@@ -47,6 +47,8 @@ class FileOpener {
   uint64_t NewCacheId() const;
 
   absl::StatusOr<std::shared_ptr<const RowFile>> Open(const StoredFile& file) const;
+  // Like Open(), but it reads the index from the disk, and does not keep the file open.
+  absl::StatusOr<std::shared_ptr<const RowFile>> OpenAnew(const StoredFile& file) const;
   void Close(uint64_t number) const;
   // Opens a file without its record. Rows without their own timestamp have none.
   absl::StatusOr<std::shared_ptr<const RowFile>> OpenUnrecorded(uint64_t number) const;

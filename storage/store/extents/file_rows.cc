@@ -133,8 +133,9 @@ absl::Status PlaceFiles(Database* database, ApplyBatch* batch) {
     const auto described = std::make_shared<StoredFile>(DescribeFile(*file.reader, file.adopted));
     const KeyRange& keys = described->keys;
     Extents others = stored ? stored->Overlapping(keys) : Extents();
-    // A cut in the same batch may remove the file that the store has.
-    if (batch->file_edit().cuts.empty() && HasWholeFile(others, *described)) continue;
+    // A cut in the same batch may remove the file that the store has, and so may a mend.
+    const bool stays = batch->file_edit().cuts.empty() && database->damage().current() == nullptr;
+    if (stays && HasWholeFile(others, *described)) continue;
     others.insert(others.end(), kept_extents.begin(), kept_extents.end());
     if (database->in_memory() ||
         ExtentSet(std::move(others)).OverlapIn(keys) >= options.overlap_max) {

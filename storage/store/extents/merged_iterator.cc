@@ -46,6 +46,7 @@ class MergedIterator::Cursor {
 
   void Step() {
     if (!forward_) {
+      if (rows_->row() == 0 && !HasBlock(rows_->block_number() - 1)) return Leave();
       rows_->Prev();
     } else if (rows_->row() + 1 < rows_->block()->rows() || HasBlock(rows_->block_number() + 1)) {
       rows_->Next();
@@ -69,13 +70,19 @@ class MergedIterator::Cursor {
     return true;
   }
 
-  // A forward walk reads no block beyond its extent. A salvage cuts unreadable blocks out.
+  // A walk reads no block beyond its extent, because bad blocks are cut out and stay in the file.
+  // The number before the first block wraps around.
   bool HasBlock(size_t number) const {
-    return number < file_->blocks().size() && file_->blocks()[number].first_key < extent().keys.end;
+    if (number >= file_->blocks().size()) return false;
+    const BlockEntry& block = file_->blocks()[number];
+    return block.first_key < extent().keys.end && block.last_key >= extent().keys.start;
   }
 
   void SeekRow(const Key& key) {
     if (!forward_) {
+      const auto behind = std::ranges::lower_bound(file_->blocks(), absl::string_view(key), {},
+                                                   &BlockEntry::first_key);
+      if (!HasBlock(static_cast<size_t>(behind - file_->blocks().begin()) - 1)) return Leave();
       rows_->SeekBefore(key);
     } else if (HasBlock(file_->FindBlock(key))) {
       rows_->Seek(key);

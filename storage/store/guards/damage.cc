@@ -73,6 +73,27 @@ std::optional<KeyRange> RowsOfStored(const KeyRange& stored) {
   return RowsIn(both);
 }
 
+KeySet DamagedRows(const Damage& damage) {
+  const KeyRange data = StoredData({});
+  Damage sorted = DamageIn(damage, data);
+  std::ranges::sort(sorted, {}, [](const auto& one) -> const Key& { return one.stored.start; });
+  std::vector<KeyRange> ranges;
+  for (const DamagedRange& one : sorted) {
+    KeyRange rows{KeyNear(one.stored.start), ""};
+    if (one.stored.end != data.end) {
+      rows.end = KeyNear(one.stored.end);
+      if (rows.end.empty() || DataPrefix(rows.end) < one.stored.end) rows.end = KeyAfter(rows.end);
+    }
+    if (rows.empty()) continue;
+    if (ranges.empty() || (!ranges.back().end.empty() && ranges.back().end < rows.start)) {
+      ranges.push_back(std::move(rows));
+    } else if (!ranges.back().Contains(rows)) {
+      ranges.back().end = std::move(rows.end);
+    }
+  }
+  return KeySet::Of(std::move(ranges));
+}
+
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows) {
   if (damage.empty()) return absl::OkStatus();
   const Damage found = DamageIn(damage, StoredData(rows));

@@ -1,6 +1,6 @@
 // Damage: the key ranges that a store cannot vouch for, each with the file that was at fault.
 //
-// A store that was salvaged keeps this list and refuses reads in these ranges (PX-LAST-COPY).
+// A store refuses reads in these ranges until they are mended or given up (PX-LAST-COPY).
 // It is a plain value. Format: docs/formats.md, "Damage".
 #ifndef STORAGE_STORE_GUARDS_DAMAGE_H_
 #define STORAGE_STORE_GUARDS_DAMAGE_H_
@@ -37,6 +37,8 @@ Damage DamageOutside(const Damage& damage, const KeyRange& stored);
 KeyRange RowsIn(const KeyRange& stored);
 // The same for any stored keys. Nullopt if none of them is a data key.
 std::optional<KeyRange> RowsOfStored(const KeyRange& stored);
+// Exactly the rows that have a stored key in `damage`. Ranges that touch are joined.
+KeySet DamagedRows(const Damage& damage);
 // OK, or DATA_LOSS that names the file and the damaged keys among `rows`.
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows);
 absl::Status CheckAllRows(const Damage& damage, const KeySet& rows);

@@ -130,6 +130,10 @@ bool Manifest::IsUsable() const {
                       tables, [this](const auto& one) { return table_files.contains(one.first); });
 }
 
+std::string TablePath(const std::string& directory, uint64_t number) {
+  return absl::StrFormat("%s/%06d.ldb", directory, number);
+}
+
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory) {
   return ReadManifestCopy(files, directory, kManifestPrefix, BadSector::kFails);
 }

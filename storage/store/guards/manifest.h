@@ -38,6 +38,8 @@ struct Manifest {
   bool IsUsable() const;
 };
 
+std::string TablePath(const std::string& directory, uint64_t number);
+
 // Reads the MANIFEST that CURRENT names, or else the newest one. Fails only if the disk does.
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory);
 // Like ReadManifest(), but reads the twin instead if that has more intact records. A bad sector

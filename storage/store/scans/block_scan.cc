@@ -132,7 +132,10 @@ class BlockScan {
     ASSIGN_OR_RETURN(const auto file, view_.database().Judge(opener_.Open(*lead->file)));
     const std::vector<BlockEntry>& blocks = file->blocks();
     size_t number = file->FindBlock(cover.keys.start);
-    if (number == blocks.size()) return ScanRows(cover.keys);
+    // A block beyond the extent may be a bad one.
+    if (number == blocks.size() || blocks[number].first_key >= cover.keys.end) {
+      return ScanRows(cover.keys);
+    }
     bool placed = false;
     for (KeyRange keys = cover.keys; !stopped_ && keys.start < cover.keys.end;) {
       keys.end = cover.keys.end;
@@ -207,7 +210,7 @@ class BlockScan {
     std::optional<std::vector<LooseVersion>> loose;
     // Only a scan by rows skips dead stretches, and stops exactly before a damaged range.
     const bool by_rows =
-        !CheckRows(database.recorded_damage(), keys).ok() ||
+        !view_.CheckIntact(keys).ok() ||
         database.dead_stretches().Covers(stored.start, {request_.at, view_.writes().min});
     if (!by_rows) {
       const size_t count_max = kLooseAlwaysAllowed + (rows / kLooseShare);

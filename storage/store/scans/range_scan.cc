@@ -109,13 +109,12 @@ void RangeScan::StopAfter(absl::string_view key) {
 }
 
 // Checks the part of the requested range that `result` answers for.
-absl::Status CheckScanned(const Damage& damage, const ScanRequest& request,
-                          const ScanResult& result) {
-  if (damage.empty()) return absl::OkStatus();
+absl::Status CheckScanned(const View& view, const ScanRequest& request, const ScanResult& result) {
+  if (view.damage() == nullptr) return absl::OkStatus();
   KeyRange scanned = request.range;
   if (result.rest && request.order == ScanOrder::kForward) scanned.end = result.rest->start;
   if (result.rest && request.order == ScanOrder::kReverse) scanned.start = result.rest->end;
-  return CheckRows(damage, scanned);
+  return view.CheckIntact(scanned);
 }
 
 // Visits the versions in a range of stored keys. The caller must check the iterator's status.
@@ -151,7 +150,7 @@ absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, Row
   // Check this first: an unreadable block is the likely cause of any other error.
   RETURN_IF_ERROR(view->IteratorStatus());
   ASSIGN_OR_RETURN(ScanResult result, view->database().Judge(std::move(scanned)));
-  RETURN_IF_ERROR(CheckScanned(view->database().recorded_damage(), request, result));
+  RETURN_IF_ERROR(CheckScanned(*view, request, result));
   for (Row& row : result.rows) {
     ASSIGN_OR_RETURN(std::optional<Cell> cell, view->Get(row.key, request.at));
     if (!cell) return view->database().Judge(absl::DataLossError("a scanned row is missing"));
@@ -162,7 +161,7 @@ absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, Row
 
 absl::Status VisitVersions(View* view, const KeyRange& range, VersionVisitor visit) {
   if (range.empty()) return absl::OkStatus();
-  RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
+  RETURN_IF_ERROR(view->CheckIntact(range));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
   const absl::Status walked = WalkVersions(view, it, StoredData(range), visit);
   RETURN_IF_ERROR(view->IteratorStatus());

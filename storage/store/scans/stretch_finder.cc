@@ -23,6 +23,7 @@ StretchFinder::StretchFinder(View* view, const KeyRange& stored, runtime::Timest
       read_{at, view->writes().min},
       writes_max_(view->writes().max),
       forward_(order == ScanOrder::kForward),
+      sees_all_rows_(view->damage() == nullptr),
       unsearched_(stored),
       from_(forward_ ? stored.start : stored.end),
       comparisons_from_(KeyComparisons()),
@@ -137,6 +138,7 @@ void StretchFinder::EndAt(absl::string_view edge) {
 }
 
 void StretchFinder::Share() {
+  if (!sees_all_rows_) return;
   found_.resize(run_found_);
   stretches_.Add(found_, read_.writes);
   stretches_.DropLight(stepped_through_);

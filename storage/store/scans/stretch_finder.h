@@ -68,6 +68,7 @@ class StretchFinder {
   const StoreMoment read_;
   const uint64_t writes_max_;
   const bool forward_;
+  const bool sees_all_rows_;  // The rows of a bad block may come back without a write.
 
   std::vector<DeadStretch> ahead_;  // In the order of the walk.
   size_t next_ = 0;                 // The first of `ahead_` that the walk has not passed.

@@ -151,9 +151,7 @@ absl::StatusOr<VersionPage> ScanVersions(View* view, const VersionQuery& query,
   const bool wants_current = query.after == runtime::Timestamp::Min() && query.rows_max == 1 &&
                              query.first_key_through == through;
   RETURN_IF_ERROR(view->CheckHorizon(wants_current ? through : query.after));
-  for (const KeyRange& range : query.ranges) {
-    RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
-  }
+  for (const KeyRange& range : query.ranges) RETURN_IF_ERROR(view->CheckIntact(range));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
   absl::StatusOr<VersionPage> page = VersionScan(view, it, &query, through).Run();
   RETURN_IF_ERROR(view->IteratorStatus());

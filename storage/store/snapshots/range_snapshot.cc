@@ -123,8 +123,6 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
 
 absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeySet keys, uint64_t id,
                                                       SnapshotOptions options) {
-  // PX-LAST-COPY: the receiver would serve the damaged rows as sound.
-  RETURN_IF_ERROR(CheckAllRows(view.database().recorded_damage(), keys));
   SnapshotReader reader(std::move(view), std::move(keys), id, options);
   ASSIGN_OR_RETURN(std::optional<std::string> applied, reader.view_.Applied());
   if (!applied.has_value()) {
@@ -151,6 +149,10 @@ void SnapshotReader::LeaveOutRows(std::string applied) {
 }
 
 absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_token) {
+  // PX-LAST-COPY: the receiver would serve the damaged rows as sound.
+  for (const KeyRange& range : keys_) {
+    if (has_rows_) RETURN_IF_ERROR(view_.CheckIntact(range));
+  }
   SnapshotChunk chunk;
   chunk.snapshot = id_;
   chunk.group = view_.group();
@@ -273,7 +275,10 @@ Task<absl::StatusOr<std::unique_ptr<SnapshotInstaller>>> SnapshotInstaller::Begi
   mark.PutStored(GroupKey(group), EncodeGroupRecord({runtime::Timestamp::Min(),
                                                      InstallMark{id, keys, resume_token}}));
   mark.changes().Delete(AppliedKey(group));
-  CO_RETURN_IF_ERROR(co_await store->WriteAs(std::move(mark), Store::Durability::kSynced));
+  // The chunks that are still to come replace all damaged rows, unless some were written before.
+  const KeySet replaced = resume_token.empty() ? keys : KeySet::None();
+  CO_RETURN_IF_ERROR(
+      co_await store->WriteAndVouch(std::move(mark), replaced, Store::Durability::kSynced));
   co_return std::unique_ptr<SnapshotInstaller>(
       new SnapshotInstaller(store, epoch, group, std::move(keys), id, std::move(resume_token)));
 }

@@ -239,7 +239,7 @@ absl::StatusOr<FoldWork> PrepareFold(View* view, StoreEpoch epoch, const KeyRang
   if (plan.keys.end != range.end) work.step.rest = KeyRange{plan.keys.end, range.end};
   work.step.examined = plan.examined;
   // In a damaged range, a lost version may be the one that makes another garbage.
-  if (!CheckRows(view->database().recorded_damage(), plan.keys).ok()) return work;
+  if (!view->CheckIntact(plan.keys).ok()) return work;
   if (plan.rewrites) {
     Rewrite rewrite(view, epoch, plan.keys, &rules);
     ASSIGN_OR_RETURN(const bool complete, rewrite.Read());

@@ -91,8 +91,10 @@ class GarbageWalk {
   // Whether a file has a version of the current key below this one.
   absl::StatusOr<bool> HidesFileRow(const std::string& stored_key) {
     bool found = false;
-    if (view_.extents().empty()) return found;
+    if (view_.extents().empty() && view_.damage() == nullptr) return found;
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix_));
+    // PX-PASSING: a bad block may read well again.
+    if (!view_.CheckIntact({key, KeyAfter(key)}).ok()) return true;
     RETURN_IF_ERROR(VisitFileVersions(&view_, key, runtime::Timestamp::Min(),
                                       TimestampOfDataKey(stored_key), BlockCaching::kFill,
                                       [&found](const FileRow&) { found = true; }));

@@ -1,0 +1,228 @@
+#include "paxos/mend.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "paxos/calls.h"
+#include "paxos/errors.h"
+#include "paxos/group.h"
+#include "paxos/instruments.h"
+#include "paxos/records.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
+#include "storage/repair/mend.h"
+#include "storage/store/guards/known_damage.h"
+#include "storage/store/store.h"
+
+namespace paxos {
+namespace {
+
+using runtime::Task;
+namespace wire = ::isochron::paxos;
+
+// Fetches and writes one page.
+class PageMend {
+ public:
+  PageMend(Group* group, Permits* claims, storage::Store* store)
+      : group_(*group),
+        home_(group->home()),
+        claims_(*claims),
+        store_(*store),
+        epoch_(store->epoch()) {}
+
+  Task<absl::StatusOr<std::optional<storage::KeyRange>>> Run(runtime::NodeId node,
+                                                             storage::KeyRange rows) {
+    CO_ASSIGN_OR_RETURN(const bool has_rows, co_await Fetch(node, std::move(rows)));
+    if (!has_rows) co_return std::nullopt;
+    if (home_.RoomOn(home_.world().node()) < storage::Room::kDeletions) {
+      co_return absl::ResourceExhaustedError("the disk is full");
+    }
+    // Otherwise this replica would get rows and a horizon from its future.
+    const Duration timeout = home_.options().call_timeout;
+    CO_RETURN_IF_ERROR(co_await runtime::WithTimeout(timeout, group_.WaitUntilApplied(applied_)));
+    absl::StatusOr<storage::KeyRange> mended = absl::UnavailableError("the replica is busy");
+    const absl::Status held = co_await runtime::WithTimeout(timeout, group_.HoldApplying());
+    if (held.ok()) mended = co_await WriteAlone();
+    group_.ReleaseApplying();
+    CO_RETURN_IF_ERROR(mended.status());
+    co_return std::optional(*std::move(mended));
+  }
+
+  bool sender_is_sound() const { return sender_is_sound_; }
+
+ private:
+  // Fills `page_`, with several calls if one key has more than a reply holds.
+  Task<absl::StatusOr<bool>> Fetch(runtime::NodeId node, storage::KeyRange rows) {
+    wire::FetchRowsRequest request;
+    request.set_group(group_.id().value());
+    // The lost versions may stem from any slot that was chosen when the damage was found.
+    request.set_not_before(group_.replica().chosen_through().value());
+    request.set_log_from(group_.truncated_before().value());
+    if (group_.leading()) group_.AnnounceChosen();
+    page_.rows = std::move(rows);
+    do {
+      request.set_start(page_.rows.start);
+      request.set_end(page_.rows.end);
+      request.set_resume(page_.resume);
+      CO_ASSIGN_OR_RETURN(wire::FetchRowsReply reply,
+                          co_await CallReplica(&home_.world().network(), kFetchRows, node, request,
+                                               home_.options().call_timeout));
+      if (!reply.has_rows()) co_return false;
+      const size_t bytes = reply.ByteSizeLong();
+      CO_RETURN_IF_ERROR(Add(&reply));
+      home_.instruments().mended_bytes.Add(static_cast<double>(bytes));
+      CO_RETURN_IF_ERROR(
+          co_await runtime::SleepUntil(home_.copy_pace().Took(bytes, runtime::Now())));
+    } while (!page_.resume.empty());
+    co_return true;
+  }
+
+  absl::Status Add(wire::FetchRowsReply* reply) {
+    const storage::KeyRange rows{reply->start(), reply->end()};
+    const bool advances = reply->resume().empty() || reply->resume() > page_.resume;
+    if (!page_.rows.Contains(rows) || !advances || reply->keys_size() != reply->values_size()) {
+      return absl::InvalidArgumentError("these are not the rows that were asked for");
+    }
+    // Later replies lack the versions that were written in front of `resume` meanwhile.
+    if (page_.resume.empty()) page_.settled = Timestamp(reply->settled());
+    page_.rows = rows;
+    page_.resume = reply->resume();
+    page_.horizon = std::max(page_.horizon, Timestamp(reply->horizon()));
+    for (int i = 0; i < reply->keys_size(); ++i) {
+      page_.entries.emplace(std::move(*reply->mutable_keys(i)),
+                            std::move(*reply->mutable_values(i)));
+    }
+    applied_ = std::max(applied_, Slot(reply->applied()));
+    sender_is_sound_ = reply->sound();
+    return absl::OkStatus();
+  }
+
+  // Applying is held. The claim keeps snapshots, merges and moves away.
+  Task<absl::StatusOr<storage::KeyRange>> WriteAlone() {
+    const std::optional<Permits::Permit> claim = claims_.TryTake();
+    if (!claim) co_return absl::UnavailableError("another group is claiming its keys");
+    CO_RETURN_IF_ERROR(CheckStillFits());
+    absl::StatusOr<storage::KeyRange> mended = absl::CancelledError("the host is closing");
+    const absl::Status stopped = co_await group_.StopCollecting();
+    if (stopped.ok()) mended = co_await Write();
+    group_.CollectAgain();
+    co_return mended;
+  }
+
+  absl::Status CheckStillFits() const {
+    // A store that was opened again may have lost other rows, of later slots.
+    const bool same_store = home_.store() == &store_ && store_.epoch() == epoch_;
+    if (same_store && group_.current() && group_.applied() >= applied_ &&
+        group_.keys()->Contains(page_.rows)) {
+      return absl::OkStatus();
+    }
+    return absl::UnavailableError("the replica has changed meanwhile");
+  }
+
+  Task<absl::StatusOr<storage::KeyRange>> Write() {
+    CO_RETURN_IF_ERROR(CheckStillFits());
+    CO_ASSIGN_OR_RETURN(storage::View view, store_.NewView(group_.id()));
+    const auto batch = std::make_shared<storage::ApplyBatch>(epoch_);
+    auto prepare = [view = std::move(view), batch,
+                    page = storage::MendPage{page_.rows, std::move(page_.entries), "",
+                                             page_.horizon, page_.settled}]() mutable {
+      return storage::PrepareMend(&view, page, batch.get());
+    };
+    CO_ASSIGN_OR_RETURN(
+        const storage::KeyRange mended,
+        co_await runtime::RunBlocking(&home_.world().blocking(), std::move(prepare)));
+    // The rows of a replica that has ended are being removed.
+    CO_RETURN_IF_ERROR(CheckStillFits());
+    CO_RETURN_IF_ERROR(co_await store_.WriteAndVouch(std::move(*batch), mended));
+    home_.world().experiments().Probe("paxos.rows_mended");
+    co_return mended;
+  }
+
+  Group& group_;
+  GroupHome& home_;
+  Permits& claims_;
+  storage::Store& store_;
+  const storage::StoreEpoch epoch_;
+  storage::MendPage page_;
+  Slot applied_;  // The sender's.
+  bool sender_is_sound_ = false;
+};
+
+// Reads the reply from the present state of a current replica.
+Task<absl::StatusOr<wire::FetchRowsReply>> ReadRowsReply(Group* group,
+                                                         wire::FetchRowsRequest request) {
+  GroupHome& home = group->home();
+  if (home.store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
+  CO_ASSIGN_OR_RETURN(storage::View view, home.store()->NewView(group->id()));
+  const Timestamp settled = std::min(group->state_machine().settled(), group->PaxosSafeTime());
+  if (view.horizon() > settled) co_return absl::UnavailableError("the replica is replaying");
+  // The view may have a batch of which the group has yet to learn.
+  AppliedState state = group->applied_state();
+  CO_ASSIGN_OR_RETURN(const std::optional<std::string> stored, view.Applied());
+  if (stored) {
+    CO_ASSIGN_OR_RETURN(const AppliedState checkpoint, DecodeAppliedState(*stored));
+    if (checkpoint.slot >= state.slot) state = checkpoint;
+  }
+  const storage::KeyRange asked{request.start(), request.end()};
+  storage::KeySet sound = state.keys;
+  if (view.damage() != nullptr) sound = sound.Without(storage::DamagedRows(view.damage()->All()));
+  wire::FetchRowsReply reply;
+  reply.set_sound(sound.ContainsAll(state.keys));
+  sound = sound.Within(asked);
+  if (sound.empty() && state.keys.Contains(asked)) co_return reply;
+  if (sound.empty()) co_return absl::UnavailableError("another group has these keys now");
+  auto read = [view = std::move(view), rows = sound[0], resume = request.resume(),
+               bytes_max = home.options().snapshot_chunk_bytes_max]() mutable {
+    return storage::ReadMendPage(&view, rows, resume, bytes_max);
+  };
+  CO_ASSIGN_OR_RETURN(storage::MendPage page,
+                      co_await runtime::RunBlocking(&home.world().blocking(), std::move(read)));
+  reply.set_has_rows(true);
+  reply.set_start(page.rows.start);
+  reply.set_end(page.rows.end);
+  reply.set_resume(page.resume);
+  reply.set_applied(state.slot.value());
+  reply.set_horizon(page.horizon.nanoseconds());
+  reply.set_settled(settled.nanoseconds());
+  for (auto& [key, sealed] : page.entries) {
+    reply.add_keys(key);
+    reply.add_values(std::move(sealed));
+  }
+  co_return reply;
+}
+
+}  // namespace
+
+Task<MendOutcome> MendFrom(Group* group, Permits* claims, runtime::NodeId node,
+                           storage::KeyRange rows) {
+  MendOutcome outcome{absl::UnavailableError("the replica has no state now")};
+  if (!group->current() || group->home().store() == nullptr) co_return outcome;
+  PageMend mend(group, claims, group->home().store());
+  outcome.mended = co_await mend.Run(node, std::move(rows));
+  outcome.sender_is_sound = mend.sender_is_sound();
+  co_return outcome;
+}
+
+Task<absl::StatusOr<wire::FetchRowsReply>> ServeFetchRows(std::shared_ptr<Group> group,
+                                                          wire::FetchRowsRequest request) {
+  if (group == nullptr || group->ended()) co_return NoSuchGroup(storage::GroupId(request.group()));
+  if (group->witness() || !group->installed()) co_return wire::FetchRowsReply();
+  const Slot needed(request.not_before());
+  const Duration patience = group->home().options().call_timeout / 2;
+  (co_await runtime::WithTimeout(patience, group->WaitUntilApplied(needed))).IgnoreError();
+  if (group->current() && group->applied() >= needed) {
+    co_return co_await ReadRowsReply(group.get(), std::move(request));
+  }
+  // This replica needs a snapshot, which the caller cannot give.
+  if (group->current() && Next(group->applied()) < Slot(request.log_from())) {
+    co_return wire::FetchRowsReply();
+  }
+  co_return absl::UnavailableError("the replica is behind");
+}
+
+}  // namespace paxos
