@@ -14,11 +14,11 @@
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
-#include "storage/features.h"
 #include "storage/log/disk_reserve.h"
 #include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
 #include "storage/store/guards/manifest.h"
+#include "storage/store/guards/mend_level.h"
 #include "storage/store/read_errors.h"
 #include "storage/work_reserve.h"
 

@@ -2,8 +2,8 @@
 //
 // Place:       part of a Host, on its loop. It knows the groups only through its Listener.
 // Damage:      a failed read is only a suspicion (PX-CHECKSUM, PX-PASSING). The store is closed and
-//              examined. It is opened again if it reads well. It is patched or set aside only if the
-//              fault lasts while the rest of the disk works. Row files are the Mender's concern.
+//              examined. It is opened again if it reads well. It is patched or set aside only if
+//              the fault lasts while the rest of the disk works. The Mender handles row files.
 // Space:       a full disk first gets the work reserve, with which deletions and compactions free
 //              space. If that runs out too, the store stops writing, and the log gets its own
 //              reserve, because reads need lease votes. The store tries the disk again while some

@@ -3,7 +3,7 @@
 //
 // Pace:        HostOptions bounds its rate. It also rests for twenty times as long as it has read.
 // Restarts:    each pass begins at a random file, so a node that restarts often covers all of them.
-// Level:       it waits for level 4. Before that, finding damage would make the node drop its store.
+// Level:       it waits for level 4. Before that, a node that finds damage drops its store.
 // Place:       part of a Host, on its loop.
 #ifndef PAXOS_VERIFIER_H_
 #define PAXOS_VERIFIER_H_

@@ -2,7 +2,6 @@
 #ifndef STORAGE_FEATURES_H_
 #define STORAGE_FEATURES_H_
 
-#include "runtime/levels/cluster_level.h"
 #include "runtime/levels/features.h"
 #include "runtime/levels/release.h"
 
@@ -15,14 +14,5 @@ inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 inline constexpr Feature kMending{Level::k4, "mending damaged rows from another replica"};
 
 }  // namespace runtime::feature
-
-namespace storage {
-
-// Until a node has read its level, it would claim the newest one.
-inline bool AllowsMending(const runtime::ClusterLevel& level) {
-  return level.is_set() && level.Allows(runtime::feature::kMending);
-}
-
-}  // namespace storage
 
 #endif  // STORAGE_FEATURES_H_

@@ -30,7 +30,7 @@ struct MendPage {
   std::map<std::string, std::string> entries = {};  // Sealed values by stored key.
   // If it is not empty, `rows` is one key, whose entries go on at this stored key.
   std::string resume = {};
-  runtime::Timestamp horizon = runtime::Timestamp::Min();  // That of the sender's view.
+  runtime::Timestamp horizon = runtime::Timestamp::Min();  // The sender's view has it.
   // The sender's group writes nothing at or below this timestamp any more. The caller sets it.
   runtime::Timestamp settled = runtime::Timestamp::Min();
 };

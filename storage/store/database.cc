@@ -141,7 +141,13 @@ absl::Status Database::OpenAndCheck() {
   RETURN_IF_ERROR(OpenLevelDb());
   RETURN_IF_ERROR(CheckFormat());
   RETURN_IF_ERROR(CheckChain());
-  RETURN_IF_ERROR(row_files_->Load(leveldb_.get()));
+  ASSIGN_OR_RETURN(const std::vector<uint64_t> missing, row_files_->Load(leveldb_.get()));
+  for (const uint64_t number : missing) {
+    absl::Status lost = absl::DataLossError(
+        absl::StrCat("the store has lost ", row_files_->opener().PathOf(number)));
+    if (!is_mended()) return lost;
+    damage_.Suspect(number, lost);
+  }
   // LevelDB has synced all that it has recovered, unless it works in memory.
   if (!in_memory()) row_files_->RemoveLeftovers();
   RETURN_IF_ERROR(RecordPatches());

@@ -15,10 +15,10 @@
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
-#include "storage/features.h"
 #include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
 #include "storage/store/guards/manifest.h"
+#include "storage/store/guards/mend_level.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_groups.h"
 #include "storage/store/upkeep/range_work.h"
@@ -410,8 +410,8 @@ Task<absl::Status> Store::WriteBigAs(ApplyBatch batch, Durability durability) {
   co_return co_await WriteAs(std::move(batch), durability);
 }
 
-// Of two concurrent calls, the later may record the rows of the earlier as damaged again. That only
-// repeats a mend after the next opening.
+// Of two concurrent calls, the later may record the rows of the earlier as damaged again. They are
+// then mended once more after the next opening.
 Task<absl::Status> Store::WriteAndVouch(ApplyBatch batch, KeySet rows, Durability durability) {
   if (state_ != StoreState::kOpen) co_return status_;
   const StoreEpoch epoch = batch.epoch();

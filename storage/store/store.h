@@ -13,8 +13,8 @@
 //              and Fold() makes them from cold rows.
 // Damage:      all reads are verified (PX-CHECKSUM). A bad block of a row file fails only its own
 //              keys, if the owner mends them (paxos/mender.h). After any other corrupt or missing
-//              data, the store serves nothing. Its owner closes it, sets it aside and opens the next
-//              generation (paxos/store_rescue.h). Votes are safe in the log store meanwhile. A
+//              data, the store serves nothing. Its owner closes it, and patches it or opens the
+//              next generation (paxos/store_rescue.h). Votes are safe in the log store. A
 //              corrupt tail of LevelDB's own log looks like a torn write, so the store recovers an
 //              older prefix. The owner treats a state older than the group's log as lost.
 // Errors:      on a full or failing disk, the failed batch and all later ones are refused

@@ -38,7 +38,8 @@ class LoadedCluster(unittest.TestCase):
             cls.addClassCleanup(node.end)
         start_cluster(cls.nodes, "--shards", "1")
         first = cls.nodes[0]
-        until("three voters", lambda: "copied" not in psql(first, "SELECT isochron.plan_rebalance()"))
+        until("three voters",
+              lambda: "copied" not in psql(first, "SELECT isochron.plan_rebalance()"))
         first.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
         cls.LOAD(first, wide_rows())
         for node in cls.nodes:
@@ -105,9 +106,22 @@ class RowFiles(LoadedCluster):
         self.start()
         self.assertEqual("", check(self.nodes[0]))
         self.flip([0.2, 0.5, 0.8])
-        self.assertEqual([f"the replica on node {number} has a damaged file" for number in (1, 2, 3)],
-                         sorted(set(check(self.nodes[0]).splitlines())))
+        # A block that is not cached may be met and mended before its replica is verified.
+        self.assertRegex(check(self.nodes[0]), r"^(the replica on node \d has a damaged file\n?)*$")
+        for node in self.nodes:
+            until("the damage",
+                  lambda node=node: metric(node, "isochron_store_damaged_files_total"))
         self.expect_whole_replicas()
+
+    def test_a_check_names_a_file_whose_rows_are_still_served(self):
+        self.start()
+        self.assertEqual("", check(self.nodes[0]))
+        # An open file has its index in memory.
+        path = store_files(self.nodes[1], "000001/*.rows")[-1]
+        flip_bit(path, os.path.getsize(path) - 1)
+        said = psql(self.nodes[0], "SELECT * FROM isochron.check('{wide}')")
+        self.assertRegex(said, rf"the replica on node 2 has a damaged file.*{path}")
+        until("a clean check", lambda: check(self.nodes[0]) == "")
 
     def test_a_recovery_takes_each_row_from_a_sound_copy(self):
         self.flip([0.2, 0.5, 0.8])

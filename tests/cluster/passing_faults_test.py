@@ -311,8 +311,7 @@ class RowFiles(ThreeNodes):
             harm(max(glob.glob(f"{node.data}/store/000001/*.rows"), key=os.path.getsize))
         self.start()
         self.mend_everything()
-        self.assertEqual(["000001"], generations(self.nodes[0]))
-        until("a new generation", lambda: generations(self.nodes[1]) == ["000002"])
+        self.assertEqual([["000001"]] * 3, [generations(node) for node in self.nodes])
         self.nodes[2].stop()
         self.assertEqual(str(ROWS), psql(self.nodes[0], COUNT))
 

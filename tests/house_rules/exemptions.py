@@ -31,6 +31,16 @@ EXEMPTIONS: List[Exemption] = [
         "a view on any thread takes LevelDB's snapshot and the list of files in one step",
     ),
     Exemption(
+        "storage/store/guards/known_damage.*",
+        {"lock"},
+        "a read on any thread may meet a bad block, and each later view must know of it",
+    ),
+    Exemption(
+        "storage/store/database.*",
+        {"lock"},
+        "views on any thread share the list of extents that leaves out the bad blocks",
+    ),
+    Exemption(
         "runtime/base/random.h",
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",

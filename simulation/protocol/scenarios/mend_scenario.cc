@@ -3,7 +3,7 @@
 //
 // Invariants: each node finds its damage without a read (PX-VERIFY). Each replica then has every
 // acknowledged row and its history, and no deleted one, unless that row was damaged on all replicas
-// (PX-MEND). No replica needs a snapshot, and no bad block costs a new generation.
+// (PX-MEND). No replica drops its state, and no bad block costs a new generation.
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -18,6 +18,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/host_node.h"
 #include "simulation/protocol/scenarios/scenario_list.h"
@@ -39,15 +41,20 @@ constexpr int kFirstMendedRow = 100;
 constexpr int kMendedRows = 300;
 constexpr size_t kMendedKeyBytes = 3;
 
+// Replicas differ in these, so that a sender may have collected more or less, and may be behind.
+struct ReplicaHabits {
+  runtime::Duration retention{0};
+  runtime::MonotonicTime applies_from = runtime::MonotonicTime::Min();
+};
+
 // A command is a key followed by its value. An empty value deletes the row.
 class RowsWithHistory final : public paxos::StateMachine {
  public:
-  // Replicas differ in `retention`, so that a sender may have collected more or less.
-  explicit RowsWithHistory(runtime::Duration retention) : retention_(retention) {}
+  explicit RowsWithHistory(const ReplicaHabits* habits) : habits_(*habits) {}
 
   storage::KeySet keys() const override { return {"1", "4"}; }
   runtime::Timestamp horizon() const override {
-    return std::max(applied_, runtime::Timestamp::Min() + retention_) - retention_;
+    return std::max(applied_, runtime::Timestamp::Min() + habits_.retention) - habits_.retention;
   }
   runtime::Timestamp settled() const override { return applied_; }
   Task<absl::Status> Restored(storage::Store*, paxos::Slot, runtime::Timestamp at) override {
@@ -56,6 +63,9 @@ class RowsWithHistory final : public paxos::StateMachine {
   }
   Task<absl::Status> Apply(std::vector<paxos::Command> commands,
                            storage::ApplyBatch* batch) override {
+    if (runtime::Now() < habits_.applies_from) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepUntil(habits_.applies_from));
+    }
     for (const paxos::Command& one : commands) {
       const std::string key = one.bytes->substr(0, kMendedKeyBytes);
       const std::string value = one.bytes->substr(kMendedKeyBytes);
@@ -70,28 +80,28 @@ class RowsWithHistory final : public paxos::StateMachine {
   void LeadershipLost(paxos::Ballot) override {}
 
  private:
-  const runtime::Duration retention_;
+  const ReplicaHabits& habits_;
   runtime::Timestamp applied_ = runtime::Timestamp::Min();
 };
 
 class MendingNode final : public HostNode {
  public:
   MendingNode(simulated::Universe* universe, simulated::NodeWorld* world, Foundings* foundings,
-              HostNodeOptions options, runtime::Duration retention)
-      : HostNode(universe, world, world, foundings, std::move(options)), retention_(retention) {
+              HostNodeOptions options, const ReplicaHabits* habits)
+      : HostNode(universe, world, world, foundings, std::move(options)), habits_(habits) {
     Begin();
   }
   ~MendingNode() override { DropHost(); }
 
  private:
   paxos::StateMachineFactory Factory() override {
-    return [this](storage::GroupId) { return std::make_unique<RowsWithHistory>(retention_); };
+    return [this](storage::GroupId) { return std::make_unique<RowsWithHistory>(habits_); };
   }
   void LostLog(const absl::Status& why) override {
     universe().Fail(absl::StrCat("PX-MEND: the node does not start: ", why.message()));
   }
 
-  const runtime::Duration retention_;
+  const ReplicaHabits* const habits_;
 };
 
 class MendStory {
@@ -106,10 +116,10 @@ class MendStory {
     for (const paxos::Member& member : members) {
       const NodeId node = member.node;
       if (member.has_rows()) damaged_.emplace(node, storage::KeySet::None());
-      const auto retention = OneOf<runtime::Duration>(&random_, {0ms, 300ms, 3s, 1h});
-      const auto program = [this, node, retention](runtime::World&) {
+      habits_[node].retention = OneOf<runtime::Duration>(&random_, {0ms, 300ms, 3s, 1h});
+      const auto program = [this, node](runtime::World&) {
         return std::make_unique<MendingNode>(&universe_, &universe_.node(node), &foundings_,
-                                             options_, retention);
+                                             options_, &habits_[node]);
       };
       universe_.AddNode(node, {.program = program});
     }
@@ -118,10 +128,15 @@ class MendStory {
   void Run() {
     constexpr int kRounds = 3;
     for (int round = 1; round <= kRounds && Settle(); ++round) {
-      Write(round == 1 ? 700 : 200, 0ms);
-      universe_.RunFor(random_.Uniform(300ms, 1500ms));
+      Write(round == 1 ? 700 : 150, 0ms);
+      while (Settle() && HasWholeLog()) Write(20, 20ms);
+      if (!universe_.violation().ok()) break;
+      // One follower lacks the newest rows when the others ask for them.
+      const NodeId slow = options_.nodes[random_.Next() % 3];
+      if (slow != Leader()) habits_[slow].applies_from = universe_.now() + 4s;
       Write(100, 0ms);
-      if (!Settle()) break;
+      universe_.RunFor(random_.Uniform(300ms, 1500ms));
+      Write(30, 0ms);
       Strike(/*same_rows=*/round == kRounds && random_.Chance(0.5));
       if (!AwaitMended()) break;
       for (const auto& [node, keys] : damaged_) DemandRows(node);
@@ -181,6 +196,13 @@ class MendStory {
   bool Settle() {
     if (!universe_.RunUntil([this] { return IsSettled(); }, 60s)) Fail("a replica stays behind");
     return universe_.violation().ok();
+  }
+
+  // A replica with a whole log would replay it into a new store, and need no peer.
+  bool HasWholeLog() {
+    return std::ranges::any_of(damaged_, [this](const auto& one) {
+      return GroupAt(one.first)->truncated_before() <= paxos::Slot(1);
+    });
   }
 
   // --- Writing ---
@@ -380,6 +402,7 @@ class MendStory {
   runtime::Random& random_;
   HostNodeOptions options_;
   Foundings foundings_;
+  std::map<NodeId, ReplicaHabits> habits_;
   // The acknowledged values of each row, by timestamp.
   std::map<std::string, std::map<runtime::Timestamp, std::string>> rows_;
   std::optional<absl::StatusOr<paxos::Proposed>> proposed_;
@@ -389,6 +412,11 @@ class MendStory {
 
 }  // namespace
 
-void RunMendScenario(simulated::Universe* universe) { MendStory(universe).Run(); }
+void RunMendScenario(simulated::Universe* universe) {
+  // Rows are then stored in pieces, and a mend ends early.
+  std::optional<runtime::SmallThresholds> small;
+  if (universe->seed() % 8 == 1) small.emplace(universe->seed() / 4);
+  MendStory(universe).Run();
+}
 
 }  // namespace simulation

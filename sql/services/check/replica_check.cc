@@ -15,7 +15,7 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/rows/key_names.h"
 #include "sql/engine/types/error.h"
-#include "storage/features.h"
+#include "storage/store/guards/mend_level.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/shard/refusal.h"
 

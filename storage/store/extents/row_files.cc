@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
 #include "storage/coding.h"
@@ -42,7 +41,7 @@ RowFiles::RowFiles(leveldb::Env* files, std::string directory,
 
 // --- Opening ---
 
-absl::Status RowFiles::Load(leveldb::DB* leveldb) {
+absl::StatusOr<std::vector<uint64_t>> RowFiles::Load(leveldb::DB* leveldb) {
   ASSIGN_OR_RETURN(std::set<uint64_t> unrecorded, opener_.List());
   if (!unrecorded.empty()) next_number_ = *unrecorded.rbegin() + 1;
   leveldb::ReadOptions options;
@@ -50,6 +49,7 @@ absl::Status RowFiles::Load(leveldb::DB* leveldb) {
   const std::unique_ptr<leveldb::Iterator> it(leveldb->NewIterator(options));
   const KeyRange records = StoredFiles();
   Extents all;
+  std::vector<uint64_t> missing;
   for (it->Seek(records.start); it->Valid() && it->key().compare(records.end) < 0; it->Next()) {
     const absl::string_view key(it->key().data(), it->key().size());
     ASSIGN_OR_RETURN(const absl::string_view value,
@@ -60,14 +60,15 @@ absl::Status RowFiles::Load(leveldb::DB* leveldb) {
     }
     ASSIGN_OR_RETURN(const Extents extents, DecodeFileRecord(value, opener_.NewCacheId()));
     if (const uint64_t number = extents.front()->file->number; unrecorded.erase(number) == 0) {
-      return absl::DataLossError(absl::StrCat("the store has lost ", opener_.PathOf(number)));
+      missing.push_back(number);
+      next_number_ = std::max(next_number_.load(), number + 1);
     }
     all.insert(all.end(), extents.begin(), extents.end());
   }
   RETURN_IF_ERROR(FromLevelDb(it->status()));
   current_.extents = SharedUnlessEmpty(ExtentSet(std::move(all)));
   leftovers_.assign(unrecorded.begin(), unrecorded.end());
-  return absl::OkStatus();
+  return missing;
 }
 
 void RowFiles::RemoveLeftovers() {

@@ -44,8 +44,8 @@ class RowFiles {
   RowFiles(leveldb::Env* files, std::string directory, std::shared_ptr<leveldb::Cache> blocks,
            size_t open_max);
 
-  // Reads the records, and returns DATA_LOSS if a file is missing. Call it once, first.
-  absl::Status Load(leveldb::DB* leveldb);
+  // Reads the records, and returns the numbers of the files that are missing. Call it once, first.
+  absl::StatusOr<std::vector<uint64_t>> Load(leveldb::DB* leveldb);
   // Removes the files that Load() has found without a record. What it read must be durable.
   void RemoveLeftovers();
 
