@@ -111,6 +111,13 @@ Task<absl::Status> Host::Core::LoadGroup(storage::RecoveredGroup log) {
   if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
   const auto there = std::ranges::find(stored, log.group, &storage::StoredGroup::group);
+  // The store may have been replaced since the split. The parent then writes the state again.
+  if (there == stored.end() && unborn_.contains(log.group)) {
+    const Founding& founding = unborn_.at(log.group).founding;
+    if (StateMayCome(founding) && FindGroup(founding.parent)->installed()) {
+      co_return absl::UnavailableError("its parent is behind");
+    }
+  }
   // A replica without stored state fetches a snapshot from the other members.
   co_return co_await RecoverGroup(std::move(log), there == stored.end() ? nullptr : &*there);
 }
