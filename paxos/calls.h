@@ -20,6 +20,13 @@ inline constexpr runtime::Method<isochron::paxos::StoreStateRequest,
                                  isochron::paxos::StoreStateReply>
     kStoreState{"/isochron.paxos.Member/StoreState"};
 
+inline constexpr runtime::Method<isochron::paxos::FetchRowsRequest, isochron::paxos::FetchRowsReply>
+    kFetchRows{"/isochron.paxos.Member/FetchRows"};
+
+inline constexpr runtime::Method<isochron::paxos::VerifyRowsRequest,
+                                 isochron::paxos::VerifyRowsReply>
+    kVerifyRows{"/isochron.paxos.Member/VerifyRows"};
+
 inline constexpr runtime::Method<isochron::paxos::JoinRequest, isochron::paxos::JoinReply> kJoin{
     "/isochron.paxos.Member/Join"};
 

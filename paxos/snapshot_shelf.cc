@@ -96,6 +96,8 @@ runtime::Task<absl::Status> SnapshotShelf::ReadChunk(std::shared_ptr<Given> give
       runtime::Blocks::kLong);
   given->reading = false;
   given->reader.Used(runtime::Executor::Current().Now());
+  // The snapshot's view does not see a later mend, and must not keep the log from being truncated.
+  if (!chunk.ok() && !absl::IsInvalidArgument(chunk.status())) given_.erase(given->reader.id());
   CO_ASSIGN_OR_RETURN(given->chunk, std::move(chunk));
   co_return absl::OkStatus();
 }

@@ -4,8 +4,8 @@
 //   ASSIGN_OR_RETURN(std::optional<Cell> cell, view.Get(key, timestamp));
 //
 // Guarantees:  later writes are invisible. Every value is verified against a checksum that covers
-//              its key and timestamp (PX-CHECKSUM). A mismatch returns DATA_LOSS and marks the
-//              store as damaged.
+//              its key and timestamp (PX-CHECKSUM). A mismatch fails the read, and the store
+//              learns of it. Rows that were known to be damaged when the view began are refused.
 // Row files:   a view keeps the files that belong to its snapshot. No read shows where a row lies.
 // Deletions:   a deleted range shows as a tombstone for each of its rows (deleted_ranges.h).
 // Horizon:     reads at a timestamp below the group's horizon are refused as OUT_OF_RANGE: versions
@@ -45,6 +45,7 @@ class DeletedRanges;
 class ExtentSet;
 class MergedIterator;
 class TombstoneIterator;
+struct KnownDamage;
 
 // A row's value and the timestamp at which it was written.
 struct Cell {
@@ -141,6 +142,12 @@ class View {
   // OK, or OUT_OF_RANGE below the horizon.
   absl::Status CheckHorizon(runtime::Timestamp at) const;
 
+  // OK unless some of the rows are damaged. The error names the file. It is UNAVAILABLE while
+  // another replica may supply them (PX-MEND), and otherwise that of OnlyCopyDamaged().
+  absl::Status CheckIntact(const KeyRange& rows) const;
+  // Null if the store has no known damage.
+  const KnownDamage* damage() const { return damage_.get(); }
+
   // Internal to storage/. The iterator lives as long as the view and is shared with the reads
   // above. Scans of whole ranges use Caching::kLeave, so as not to evict cached blocks.
   Database& database() { return *database_; }
@@ -186,6 +193,7 @@ class View {
   std::unique_ptr<MergedIterator> merged_;         // It uses the two above.
   std::shared_ptr<const DeletedRanges> deleted_;   // Null if the group has none.
   std::unique_ptr<TombstoneIterator> tombstones_;  // It uses all four above.
+  std::shared_ptr<const KnownDamage> damage_;
   GroupId group_;
   runtime::Timestamp horizon_;
   Writes writes_;

@@ -129,9 +129,7 @@ std::optional<KeyVersion> FindDeletedRange(const View& view, const VersionQuery&
 
 absl::StatusOr<VersionPage> ScanVersionsByKey(View* view, const VersionQuery& query,
                                               runtime::Timestamp through) {
-  for (const KeyRange& range : query.ranges) {
-    RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
-  }
+  for (const KeyRange& range : query.ranges) RETURN_IF_ERROR(view->CheckIntact(range));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
   absl::StatusOr<VersionPage> page = VersionScan(view, it, &query, through).Run();
   RETURN_IF_ERROR(view->IteratorStatus());

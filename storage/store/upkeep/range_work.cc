@@ -97,8 +97,10 @@ class GarbageWalk {
   // Whether a file has a version of the current key below this one.
   absl::StatusOr<bool> HidesFileRow(const std::string& stored_key) {
     bool found = false;
-    if (view_.extents().empty()) return found;
+    if (view_.extents().empty() && view_.damage() == nullptr) return found;
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix_));
+    // PX-PASSING: a bad block may read well again.
+    if (!view_.CheckIntact({key, KeyAfter(key)}).ok()) return true;
     RETURN_IF_ERROR(VisitFileVersions(&view_, key, runtime::Timestamp::Min(),
                                       TimestampOfDataKey(stored_key), BlockCaching::kFill,
                                       [&found](const FileRow&) { found = true; }));
@@ -296,7 +298,8 @@ absl::Status FindDeleted(View* view, const KeySet& keys, runtime::Timestamp hori
     if (range->times.front() > horizon) continue;
     const KeySet own = keys.Within(range->keys);
     // Damaged versions may read well again (PX-PASSING), and must then still be hidden.
-    if (!CheckAllRows(view->database().recorded_damage(), own).ok()) continue;
+    const auto is_intact = [view](const KeyRange& one) { return view->CheckIntact(one).ok(); };
+    if (!std::ranges::all_of(own, is_intact)) continue;
     const runtime::Timestamp deleted = *std::prev(std::ranges::upper_bound(range->times, horizon));
     work->step.resume = "";
     if (!own.empty()) return Erasure(view, own[0], deleted, work).Run();
