@@ -127,6 +127,21 @@ class MendTest : public testing::TestWithParam<uint64_t> {
   bool has_flipped_ = false;
 };
 
+TEST_P(MendTest, ARangeThatWasErasedHereDoesNotComeBack) {
+  const runtime::Timestamp deleted(int64_t{1} << 40U);
+  for (StoreRig* const rig : {&damaged_, &sound_}) {
+    ApplyBatch batch = rig->NewBatch();
+    batch.DeleteRange(StoreRig::kGroup, {}, deleted);
+    ASSERT_TRUE(rig->Write(std::move(batch)).ok());
+  }
+  while (damaged_.store().HasDeletedToErase(StoreRig::kGroup, deleted)) {
+    ASSERT_TRUE(damaged_.Run(damaged_.store().EraseDeleted(StoreRig::kGroup, {}, deleted)).ok());
+  }
+  for (KeySet rest; !rest.empty();) rest = rest.Without(Mend(rest[0], deleted).value());
+  View view = damaged_.NewView();
+  EXPECT_TRUE(ScanAll(&view, {.range = {}, .at = deleted}).value().empty()) << "TX-DROP";
+}
+
 TEST_P(MendTest, OnlyTheKeysOfBadBlocksAreRefused) {
   const KeySet refused = FlipAndInspect();
   ASSERT_FALSE(refused.empty());
