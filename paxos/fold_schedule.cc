@@ -3,10 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/base/threshold.h"
+
 namespace paxos {
 namespace {
 
 constexpr uint64_t kFoldChangedShare = 8;
+// A burst is at least this number of changes, and doubles what the group has in LevelDB. Its pass
+// waits only for this share of the time in which a row becomes cold.
+constexpr runtime::Threshold kFoldBurstChanges{16 << 10, 16};
+constexpr int kFoldBurstHaste = 4;
 constexpr int kFoldPatience = 10;
 constexpr int kFoldDoublingsMax = 16;
 // Even a group without changes has this number of passes while garbage becomes overdue.
@@ -20,7 +26,11 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
   const runtime::Duration since = now - passed_at_;
   // A deletion frees its space only when its file is rewritten.
   if (short_of_space && changes_ > 0) return true;
+  const bool is_burst = changes_ >= std::max<uint64_t>(examined_, kFoldBurstChanges);
+  if (is_burst && since >= options.cold_after / kFoldBurstHaste) return true;
   if (since < options.cold_after) return false;
+  // The last pass may have found the rows of those changes hot.
+  if (waiting_ && earlier_changes_ > 2 * examined_ / kFoldChangedShare) return true;
   if (short_of_space || since >= options.overdue_after / kPassesUntilOverdue) return true;
   if (changes_ > 0) {
     return changes_ >= examined_ / kFoldChangedShare || since >= kFoldPatience * options.cold_after;
@@ -32,7 +42,8 @@ std::optional<storage::KeyRange> FoldSchedule::NextRange(runtime::MonotonicTime 
                                                          const storage::KeySet& keys) {
   if (!rest_) {
     rest_ = keys;
-    idle_passes_ = std::exchange(changes_, 0) > 0 ? 0 : idle_passes_ + 1;
+    earlier_changes_ = std::exchange(changes_, 0);
+    idle_passes_ = earlier_changes_ > 0 ? 0 : idle_passes_ + 1;
     examined_ = 0;
     waiting_ = false;
   }

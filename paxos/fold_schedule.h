@@ -2,7 +2,8 @@
 //
 // A pass reads all that the group has in LevelDB. So it waits until the changes since the last pass
 // reach an eighth of that, or for ten times as long as a row needs to become cold. Without changes,
-// the pauses double while versions still wait.
+// the pauses double while versions still wait. A burst of changes gets a pass soon, and another one
+// when its rows have become cold.
 //
 // Place:       a plain value in GarbageCollector.
 #ifndef PAXOS_FOLD_SCHEDULE_H_
@@ -40,7 +41,8 @@ class FoldSchedule {
   // The keys that the pass has yet to examine. Nullopt between passes.
   std::optional<storage::KeySet> rest_;
   runtime::MonotonicTime passed_at_;
-  uint64_t changes_ = 0;  // Since the last pass began.
+  uint64_t changes_ = 0;          // Since the last pass began.
+  uint64_t earlier_changes_ = 0;  // Those that led to the last pass.
   // The sums of the last pass.
   uint64_t examined_ = 0;
   bool waiting_ = true;

@@ -112,7 +112,7 @@ constexpr std::array kFeaturesOfLevel4 = {
     feature::kCheckFindings,        feature::kClusterTime,      feature::kMeasuredRecall,
     feature::kEntryBounds,          feature::kBarredLocalReads, feature::kSharedRowMarks,
     feature::kStripedNotifications, feature::kSpreadAuditRows,  feature::kSplitsIntoSets,
-    feature::kShardOrigins,
+    feature::kShardOrigins,         feature::kPagedFiles,
 };
 static_assert(AllWaitFor(Level::k4, kFeaturesOfLevel4));
 

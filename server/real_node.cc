@@ -501,6 +501,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
   if (node->options_.tiny_files) UseTinyFiles(&options);
+  if (node->options_.no_folding) options.host.store.files.folds = false;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.database.dial = std::bind_front(real::Dial, &world->blocking());
   options.front.backup.open_store = real::OpenObjectStore;

@@ -93,6 +93,7 @@ struct RealNodeOptions {
   bool experiments = false;
   bool spread_tables = false;  // See sql::DatabaseOptions.
   bool tiny_files = false;     // See UseTinyFiles().
+  bool no_folding = false;     // For tests: only large transactions put rows into files.
   bool wound_wait = false;     // See txn::ParticipantOptions.
   bool rest_when_idle = true;  // See paxos::HostOptions::rest_after.
   // Polled during long waits. Returns true to stop the node.

@@ -1,10 +1,10 @@
 add_floor(
   storage
   SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc key_set.cc key_space.cc
-          files/block_builder.cc files/block_bytes.cc files/block_outline.cc files/field.cc
-          files/file_index.cc files/key_filter.cc files/packed_integers.cc files/packed_keys.cc
-          files/packed_strings.cc files/row_block.cc files/row_file.cc files/row_file_builder.cc
-          files/row_file_iterator.cc
+          files/block_builder.cc files/block_bytes.cc files/block_outline.cc files/block_writer.cc
+          files/field.cc files/file_index.cc files/key_filter.cc files/packed_integers.cc
+          files/packed_keys.cc files/packed_strings.cc files/page.cc files/row_block.cc
+          files/row_file.cc files/row_file_builder.cc files/row_file_iterator.cc
           log/disk_reserve.cc log/log_cleaner.cc log/log_committer.cc log/log_format.cc
           log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc

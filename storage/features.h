@@ -10,6 +10,9 @@ namespace runtime::feature {
 // Release 0.3.0.
 inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 
+// Release 0.4.0.
+inline constexpr Feature kPagedFiles{Level::k4, "a row file with pages"};
+
 }  // namespace runtime::feature
 
 #endif  // STORAGE_FEATURES_H_

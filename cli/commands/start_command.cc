@@ -233,6 +233,7 @@ void StartCommand::DescribeModes() {
                    "Start each table that this node creates in the shard with the fewest tables, "
                    "not beside the others of its database");
   start_->add_flag("--tiny-files", options_.tiny_files)->group("");
+  start_->add_flag("--no-folding", options_.no_folding)->group("");
   start_->add_flag("--wound-wait", options_.wound_wait,
                    "In the shards that this node leads, an older transaction aborts a younger one "
                    "instead of waiting for it");

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "storage/coding.h"
-#include "storage/files/block_outline.h"
+#include "storage/files/block_writer.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/key_filter.h"
 #include "storage/files/packed_integers.h"
@@ -20,7 +21,13 @@ constexpr size_t kCutFieldsMax = 2048;
 // time and memory that rows with few columns in common can take.
 constexpr size_t kWeightOfCell = 2;
 constexpr size_t kWeightOfForm = 16;
-static_assert((kBlockWeightMax / kWeightOfForm) + kCutFieldsMax <= kSectionColumnsMax);
+// A block of format 1 is read as a whole, so it is complete at this weight.
+constexpr size_t kBlockWeightMax = 64 << 10;
+// One of format 2 is complete at this number of cells, or of forms. The limits of a reader rest on
+// these three.
+constexpr size_t kBlockCellsMax = 160 * kBlockRowsMax;
+constexpr size_t kBlockFormsMax = kBlockWeightMax / kWeightOfForm;
+static_assert(kBlockFormsMax + kCutFieldsMax <= kSectionColumnsMax);
 
 }  // namespace
 
@@ -31,7 +38,7 @@ class BlockBuilder::Column {
 
   uint32_t tag() const { return tag_; }
 
-  // Returns the weight of the field's string and of its form, if that is new.
+  // Returns the number of forms that are new.
   size_t Add(size_t position, const Field& field) {
     const size_t forms_before = forms_.size();
     if (form_numbers_.size() < position) form_numbers_.resize(position, NumberOf({}));
@@ -43,17 +50,18 @@ class BlockBuilder::Column {
       if (strings_.size() < position) strings_.PadTo(position);
       strings_.Add(field.string);
     }
-    return field.string.size() + ((forms_.size() - forms_before) * kWeightOfForm);
+    return forms_.size() - forms_before;
   }
 
-  void Finish(size_t rows, BlockBytes* out) {
+  void Finish(size_t rows, BlockWriter* out) {
+    out->BeginGroup(BlockWriter::Use::kValues, rows);
     if (form_numbers_.size() < rows) form_numbers_.resize(rows, NumberOf({}));
-    AppendVarint(tag_, &out->head);
-    AppendVarint(forms_.size(), &out->head);
+    AppendVarint(tag_, out->head());
+    AppendVarint(forms_.size(), out->head());
     for (const FieldForm& form : forms_) {
-      AppendVarint(static_cast<uint8_t>(form.coding), &out->head);
-      AppendBytes({reinterpret_cast<const char*>(&form.lead), form.lead_bytes}, &out->head);
-      if (form.coding == FieldCoding::kWrappedVarint) AppendVarint(form.wrapping, &out->head);
+      AppendVarint(static_cast<uint8_t>(form.coding), out->head());
+      AppendBytes({reinterpret_cast<const char*>(&form.lead), form.lead_bytes}, out->head());
+      if (form.coding == FieldCoding::kWrappedVarint) AppendVarint(form.wrapping, out->head());
     }
     if (forms_.size() > 1) PackedIntegers::Pack(form_numbers_, out);
     if (!numbers_.empty()) {
@@ -62,7 +70,7 @@ class BlockBuilder::Column {
     }
     if (strings_.size() > 0) {
       strings_.PadTo(rows);
-      PackedStrings::Pack(strings_, out);
+      PackedStrings::Pack(std::move(strings_), out);
     }
   }
 
@@ -93,7 +101,8 @@ struct BlockBuilder::Section {
   std::vector<Column> columns = {};
 };
 
-BlockBuilder::BlockBuilder(const RowCutter* cutter) : cutter_(cutter) {}
+BlockBuilder::BlockBuilder(const RowCutter* cutter, FileFormat format)
+    : cutter_(cutter), format_(format) {}
 BlockBuilder::BlockBuilder(BlockBuilder&&) noexcept = default;
 BlockBuilder& BlockBuilder::operator=(BlockBuilder&&) noexcept = default;
 BlockBuilder::~BlockBuilder() = default;
@@ -115,8 +124,18 @@ bool BlockBuilder::Add(absl::string_view key, size_t shared_bytes, absl::string_
   timestamps_.push_back(timestamp.nanoseconds());
   section_numbers_.push_back(static_cast<int64_t>(number));
   row_bytes_ += key.size() + value.size();
-  weight_ += key.size() - shared_bytes;
+  string_bytes_ += key.size() - shared_bytes;
   return true;
+}
+
+size_t BlockBuilder::weight() const {
+  return string_bytes_ + (cells_ * kWeightOfCell) + (forms_ * kWeightOfForm);
+}
+
+bool BlockBuilder::is_full() const {
+  if (row_bytes_ + kFileRowBytesMax > kBlockRowBytesMax) return true;
+  if (format_ == FileFormat::kWholeBlocks) return weight() >= kBlockWeightMax;
+  return cells_ >= kBlockCellsMax || forms_ >= kBlockFormsMax;
 }
 
 void BlockBuilder::Cut(absl::string_view value) {
@@ -146,38 +165,44 @@ void BlockBuilder::AddFields(Section* section) {
     while (column != columns.end() && column->tag() < tag) ++column;
     if (column == columns.end() || column->tag() != tag) {
       column = columns.emplace(column, tag);
-      weight_ += position * kWeightOfCell;
+      cells_ += position;
     }
-    weight_ += column->Add(position, fields_[i]);
+    forms_ += column->Add(position, fields_[i]);
+    string_bytes_ += fields_[i].string.size();
   }
-  weight_ += columns.size() * kWeightOfCell;
+  cells_ += columns.size();
 }
 
 BlockBytes BlockBuilder::Finish() {
-  BlockBytes out;
-  AppendVarint(rows(), &out.head);
-  AppendVarint(row_bytes_, &out.head);
-  AppendBytes(MakeKeyFilter(hashes_), &out.head);
+  BlockWriter out(format_);
+  AppendVarint(rows(), out.head());
+  AppendVarint(row_bytes_, out.head());
+  AppendBytes(MakeKeyFilter(hashes_), out.head());
   const bool times_differ =
       std::ranges::adjacent_find(timestamps_, std::not_equal_to()) != timestamps_.end();
-  AppendVarint(times_differ ? 1 : 0, &out.head);
+  AppendVarint(times_differ ? 1 : 0, out.head());
+  out.BeginGroup(BlockWriter::Use::kValues, rows());
   if (times_differ) PackedIntegers::Pack(timestamps_, &out);
-  AppendVarint(sections_.size(), &out.head);
+  AppendVarint(sections_.size(), out.head());
+  out.BeginGroup(BlockWriter::Use::kWhole, rows());
   if (sections_.size() > 1) PackedIntegers::Pack(section_numbers_, &out);
   for (Section& section : sections_) {
-    AppendVarint(section.keys.size(), &out.head);
+    AppendVarint(section.keys.size(), out.head());
     PackedKeys::Pack(section.keys, section.cut.front_bytes, section.cut.back_bytes, &out);
-    AppendVarint(section.columns.size(), &out.head);
+    AppendVarint(section.columns.size(), out.head());
     for (Column& column : section.columns) column.Finish(section.keys.size(), &out);
   }
-  SealBlock(&out);
+  BlockBytes block = out.Finish();
+  SealBlock(&block);
   sections_.clear();
   hashes_.clear();
   timestamps_.clear();
   section_numbers_.clear();
   row_bytes_ = 0;
-  weight_ = 0;
-  return out;
+  string_bytes_ = 0;
+  cells_ = 0;
+  forms_ = 0;
+  return block;
 }
 
 }  // namespace storage

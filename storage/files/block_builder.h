@@ -12,17 +12,15 @@
 #include "runtime/base/time.h"
 #include "storage/files/block_bytes.h"
 #include "storage/files/field.h"
+#include "storage/files/file_form.h"
 #include "storage/files/row_cutter.h"
 
 namespace storage {
 
-// A block is complete once its weight has reached this. The limits of a reader rest on that.
-inline constexpr size_t kBlockWeightMax = 64 << 10;
-
 class BlockBuilder {
  public:
   // `cutter` may be null.
-  explicit BlockBuilder(const RowCutter* cutter);
+  BlockBuilder(const RowCutter* cutter, FileFormat format);
   BlockBuilder(BlockBuilder&&) noexcept;
   BlockBuilder& operator=(BlockBuilder&&) noexcept;
   ~BlockBuilder();
@@ -35,7 +33,9 @@ class BlockBuilder {
   size_t rows() const { return hashes_.size(); }
   size_t row_bytes() const { return row_bytes_; }
   // An estimate of the block's size before compression.
-  size_t weight() const { return weight_; }
+  size_t weight() const;
+  // Whether the block must end, even if it has fewer than kBlockRowsMax rows.
+  bool is_full() const;
 
   // Returns the sealed block, which must have a row, and starts the next one.
   BlockBytes Finish();
@@ -50,13 +50,16 @@ class BlockBuilder {
   void AddFields(Section* section);
 
   const RowCutter* cutter_;
+  FileFormat format_;
   std::vector<Section> sections_;
   // These have an element for each row.
   std::vector<uint64_t> hashes_;
   std::vector<int64_t> timestamps_;
   std::vector<int64_t> section_numbers_;
   size_t row_bytes_ = 0;
-  size_t weight_ = 0;
+  size_t string_bytes_ = 0;  // It includes the bytes in which a key differs from the one before.
+  size_t cells_ = 0;         // Each row has one in each column of its section.
+  size_t forms_ = 0;
   // These have an element for each field of the row that is being added.
   std::vector<FieldCut> cuts_;
   std::vector<Field> fields_;

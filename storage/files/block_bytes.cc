@@ -1,58 +1,59 @@
 #include "storage/files/block_bytes.h"
 
-#include <zstd.h>
-
 #include <algorithm>
-#include <memory>
 
-#include "runtime/base/check.h"
+#include "storage/crc32c.h"
 #include "storage/files/file_limits.h"
 
 namespace storage {
-namespace {
 
-constexpr size_t kCompressedPageBytesMin = 256;
-// Compressing shorter strings saves a few bytes a row, and makes their scan much slower.
-constexpr size_t kCompressedStringBytesMin = 16;
-constexpr int kPageCompressionLevel = 1;
+static_assert(size_t{1} << kPageShiftMax == kBlockRowsMax);
 
-// Each thread keeps its contexts, because making one costs more than a page does.
-ZSTD_CCtx* PageCompressor() {
-  thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(),
-                                                                                  &ZSTD_freeCCtx);
-  CHECK(context != nullptr) << "out of memory";
-  return context.get();
+void SealBlock(BlockBytes* block) {
+  const absl::string_view body = block->body;
+  std::string checksums;
+  const HeadReader head(block->head);
+  if (head.format() == FileFormat::kWholeBlocks)
+    AppendFixed32(MaskCrc32c(Crc32c(body)), &checksums);
+  for (const PageEntry& page : head.pages()) {
+    const size_t offset = std::min<size_t>(page.bytes.offset, body.size());
+    AppendFixed32(MaskCrc32c(Crc32c(body.substr(offset, page.bytes.stored))), &checksums);
+  }
+  block->head += checksums;
+  AppendFixed32(MaskCrc32c(Crc32c(block->head)), &block->head);
 }
 
-ZSTD_DCtx* PageDecompressor() {
-  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(ZSTD_createDCtx(),
-                                                                                  &ZSTD_freeDCtx);
-  CHECK(context != nullptr) << "out of memory";
-  return context.get();
+// --- Heads ---
+
+HeadReader::HeadReader(absl::string_view head) : Decoder(head) {
+  // A head of format 1 begins with its number of rows, which is not 0.
+  if (head.empty() || head.front() != '\0') return;
+  TakeByte();
+  layout_.format = FileFormat::kPages;
+  TakeBundles();
 }
 
-}  // namespace
-
-absl::Status MalformedBlock() { return absl::DataLossError("a block of a row file is malformed"); }
-
-void BlockBytes::AppendPage(absl::string_view plain, size_t strings) {
-  const size_t offset = body.size();
-  size_t stored = plain.size();
-  if (plain.size() >= std::max(kCompressedPageBytesMin, strings * kCompressedStringBytesMin)) {
-    body.resize(offset + ZSTD_compressBound(plain.size()));
-    const size_t size = ZSTD_compressCCtx(PageCompressor(), &body[offset], body.size() - offset,
-                                          plain.data(), plain.size(), kPageCompressionLevel);
-    // A smaller gain is not worth the time of each reader.
-    if (ZSTD_isError(size) == 0 && size <= plain.size() - (plain.size() / 4)) stored = size;
+void HeadReader::TakeBundles() {
+  // Each bundle and each list takes at least a byte.
+  bundles_.resize(TakeCount(0, rest().size()));
+  for (Bundle& bundle : bundles_) {
+    bundle.first_page = static_cast<uint32_t>(layout_.pages.size());
+    bundle.shift = static_cast<uint8_t>(TakeCount(0, kPageShiftMax));
+    bundle.pages = static_cast<uint32_t>(TakeCount(1, kBlockRowsMax));
+    for (size_t i = 0; i < bundle.pages && ok(); ++i)
+      layout_.pages.push_back({.bytes = TakeStoredBytes()});
   }
-  if (stored < plain.size()) {
-    body.resize(offset + stored);
-  } else {
-    body.resize(offset);
-    body.append(plain.data(), plain.size());
+  if (bundles_.empty() || !ok()) return;
+  lists_.resize(TakeCount(0, rest().size()));
+  for (BundledList& list : lists_) {
+    list.bundle = static_cast<uint32_t>(TakeCount(0, bundles_.size() - 1));
+    list.slice = bundles_[list.bundle].lists++;
   }
-  AppendVarint(plain.size(), &head);
-  AppendVarint(stored, &head);
+  for (const Bundle& bundle : bundles_) {
+    Require(bundle.lists > 0);
+    for (size_t i = 0; i < bundle.pages; ++i)
+      layout_.pages[bundle.first_page + i].slices = bundle.lists;
+  }
 }
 
 size_t HeadReader::TakeCount(size_t min, size_t max) {
@@ -61,62 +62,74 @@ size_t HeadReader::TakeCount(size_t min, size_t max) {
   return ok() ? count : min;
 }
 
-uint32_t HeadReader::TakeFromBody(size_t bytes) {
-  const auto offset = static_cast<uint32_t>(body_bytes_);
-  Require(bytes <= kBlockPartBytesMax - body_bytes_);
-  if (ok()) body_bytes_ += bytes;
-  return offset;
+StoredBytes HeadReader::TakeFromBody(size_t stored, size_t plain) {
+  Require(stored <= kBlockPartBytesMax - layout_.bytes);
+  if (!ok()) return {};
+  const size_t offset = std::exchange(layout_.bytes, layout_.bytes + stored);
+  return {static_cast<uint32_t>(offset), static_cast<uint32_t>(stored),
+          static_cast<uint32_t>(plain)};
 }
 
-uint32_t HeadReader::TakePage(uint32_t start) {
-  const auto plain = static_cast<uint32_t>(TakeCount(0, kBlockRowBytesMax - plain_bytes_));
-  const auto stored = static_cast<uint32_t>(TakeCount(0, plain));
+StoredBytes HeadReader::TakeStoredBytes() {
+  // In format 1, only strings count.
+  const size_t plain_max = format() == FileFormat::kPages ? kBlockPartBytesMax : kBlockRowBytesMax;
+  const size_t plain = TakeCount(0, plain_max - plain_bytes_);
   plain_bytes_ += plain;
-  pages_.push_back({TakeFromBody(stored), stored, start, plain});
-  return plain;
+  return TakeFromBody(TakeCount(0, plain), plain);
 }
 
-BlockBody::BlockBody(std::string bytes, absl::Span<const StringPage> pages)
-    : bytes_(std::move(bytes)), pages_(pages), plain_(pages.size()) {
-  bytes_.append(kPadding, '\0');
-  for (size_t i = 0; i < pages_.size(); ++i) {
-    if (!pages_[i].compressed())
-      plain_[i].store(data() + pages_[i].offset, std::memory_order_relaxed);
+ListPlace HeadReader::TakeBundledList(size_t count) {
+  Require(next_list_ < lists_.size());
+  if (!ok()) return {};
+  const BundledList& list = lists_[next_list_++];
+  const Bundle& bundle = bundles_[list.bundle];
+  Require(((count - 1) >> bundle.shift) + 1 == bundle.pages);
+  return {
+      .page = bundle.first_page, .slice = list.slice, .shift = bundle.shift, .in_one_page = false};
+}
+
+ListPlace HeadReader::TakeIntegers(size_t count, size_t bytes) {
+  if (format() == FileFormat::kPages) return TakeBundledList(count);
+  layout_.slices.push_back(TakeFromBody(bytes, bytes));
+  // The offsets of strings have one element more than a block has rows.
+  return {.slice = static_cast<uint32_t>(layout_.slices.size() - 1), .shift = kPageShiftMax + 1};
+}
+
+ListPlace HeadReader::TakeStrings(size_t count) {
+  if (format() == FileFormat::kPages) return TakeBundledList(count);
+  const ListPlace place = {.slice = static_cast<uint32_t>(layout_.slices.size()),
+                           .shift = static_cast<uint8_t>(TakeCount(0, kPageShiftMax))};
+  for (size_t begin = 0; begin < count && ok(); begin += place.step())
+    layout_.slices.push_back(TakeStoredBytes());
+  return place;
+}
+
+BodyLayout HeadReader::TakeLayout() {
+  Require(next_list_ == lists_.size());
+  if (format() == FileFormat::kWholeBlocks) {
+    const auto bytes = static_cast<uint32_t>(layout_.bytes);
+    layout_.pages.push_back({.bytes = {.stored = bytes, .plain = bytes}});
   }
+  for (PageEntry& page : layout_.pages) page.checksum = TakeFixed32();
+  return std::move(layout_);
 }
 
-BlockBody::~BlockBody() {
-  for (size_t i = 0; i < pages_.size(); ++i) {
-    if (pages_[i].compressed()) delete[] plain_[i].load(std::memory_order_acquire);
-  }
+// --- Bodies ---
+
+bool BlockBody::FetchPages(size_t first, size_t count) const {
+  const absl::Span<PagePtr> pages = absl::MakeSpan(pages_).subspan(first, count);
+  if (std::ranges::all_of(pages, [](const PagePtr& page) { return page != nullptr; })) return true;
+  if (failure_.ok()) failure_ = fetch_(first, pages);
+  return failure_.ok();
 }
 
-const char* BlockBody::Unpack(size_t number) const {
-  const StringPage& packed = pages_[number];
-  const char* const frame = data() + packed.offset;
-  // The library would also accept the formats of its own old releases.
-  if (ReadFixed32(frame) != ZSTD_MAGICNUMBER) return nullptr;
-  auto plain = std::make_unique_for_overwrite<char[]>(packed.plain_bytes);
-  const size_t size = ZSTD_decompressDCtx(PageDecompressor(), plain.get(), packed.plain_bytes,
-                                          frame, packed.stored_bytes);
-  if (size != packed.plain_bytes) return nullptr;
-  const char* other = nullptr;  // Another thread may have unpacked the page meanwhile.
-  if (!plain_[number].compare_exchange_strong(other, plain.get())) return other;
-  return plain.release();
+absl::Status BlockBody::FetchList(const ListPlace& list, size_t count) const {
+  const size_t pages = list.in_one_page ? 1 : ((count - 1) >> list.shift) + 1;
+  return FetchPages(list.page, pages) ? absl::OkStatus() : failure_;
 }
 
-size_t BlockBody::CountUnpacked() const {
-  size_t count = 0;
-  for (size_t i = 0; i < pages_.size(); ++i) {
-    if (pages_[i].compressed() && plain_[i].load(std::memory_order_relaxed) != nullptr) ++count;
-  }
-  return count;
-}
-
-size_t BlockBody::MemoryBytes() const {
-  size_t bytes = bytes_.capacity() + (plain_.size() * sizeof(void*));
-  for (const StringPage& packed : pages_) bytes += packed.compressed() ? packed.plain_bytes : 0;
-  return bytes;
+absl::Status BlockBody::FetchAll() const {
+  return FetchPages(0, pages_.size()) ? absl::OkStatus() : failure_;
 }
 
 }  // namespace storage

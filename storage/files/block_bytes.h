@@ -1,13 +1,11 @@
 // The two parts of a block. The head describes lists of integers and strings, and the body has
-// their data in the same order. Strings lie in pages, each of which may be compressed.
-//
-// Concurrency: a BlockBody is thread-safe. It unpacks a page when that is first read, and keeps it.
+// their data in pages (page.h). HeadReader finds the place of each list, and BlockBody fetches it.
 #ifndef STORAGE_FILES_BLOCK_BYTES_H_
 #define STORAGE_FILES_BLOCK_BYTES_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,87 +14,120 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "storage/coding.h"
+#include "storage/files/file_form.h"
+#include "storage/files/page.h"
 
 namespace storage {
 
-// The DATA_LOSS for a block whose checksums are right, and whose contents no builder makes.
-absl::Status MalformedBlock();
-
-// The bytes of a block, while it is built.
 struct BlockBytes {
   std::string head;
   std::string body;
-
-  // Appends a page with this number of strings, and compresses it if that pays.
-  void AppendPage(absl::string_view plain, size_t strings);
 };
 
-struct StringPage {
-  uint32_t offset = 0;  // Its place in the body.
-  uint32_t stored_bytes = 0;
-  uint32_t start = 0;  // The size of the earlier pages of its list, unpacked.
-  uint32_t plain_bytes = 0;
+// Ends the head with the checksums of the pages and of itself.
+void SealBlock(BlockBytes* block);
 
-  bool compressed() const { return stored_bytes != plain_bytes; }
+// A slice of format 2 has at most two to the power of this number of elements.
+inline constexpr size_t kPageShiftMax = 11;
+
+// Where a body has a list. Each of its slices has two to the power of `shift` elements, and the
+// last one has the rest.
+struct ListPlace {
+  uint32_t page = 0;
+  uint32_t slice = 0;
+  uint8_t shift = 0;
+  // Whether its slices follow each other in one page. If not, each is in the next page.
+  bool in_one_page = true;
+
+  size_t step() const { return size_t{1} << shift; }
+  size_t PlaceInSlice(size_t index) const { return index & (step() - 1); }
+};
+
+struct BodyLayout {
+  FileFormat format = FileFormat::kWholeBlocks;
+  size_t bytes = 0;
+  std::vector<PageEntry> pages;
+  std::vector<StoredBytes> slices;  // Those of the only page in format 1.
 };
 
 // Reads a head. Like a Decoder it goes on after an error, so check ok() at the end.
 class HeadReader : public Decoder {
  public:
-  explicit HeadReader(absl::string_view head) : Decoder(head) {}
+  // Takes the table of pages, if the head begins with one.
+  explicit HeadReader(absl::string_view head);
 
   // Takes a varint. After an error the result is `min`.
   size_t TakeCount(size_t min, size_t max);
-  // Returns the offset of the next `bytes` of the body.
-  uint32_t TakeFromBody(size_t bytes);
-  // Takes what AppendPage() has written, and returns the page's unpacked size.
-  uint32_t TakePage(uint32_t start);
+  // These return the place of the next list, which has `count` elements.
+  ListPlace TakeIntegers(size_t count, size_t bytes);
+  ListPlace TakeStrings(size_t count);
+  // Takes the checksums of the pages. Call it after the last list.
+  BodyLayout TakeLayout();
   void Require(bool condition) { ok_ = ok_ && condition; }
 
   bool ok() const { return ok_ && !failed(); }
-  size_t body_bytes() const { return body_bytes_; }
-  size_t page_count() const { return pages_.size(); }
-  std::vector<StringPage> ReleasePages() { return std::move(pages_); }
+  FileFormat format() const { return layout_.format; }
+  // The pages of format 2, without their checksums.
+  const std::vector<PageEntry>& pages() const { return layout_.pages; }
 
  private:
+  // Lists that share their pages.
+  struct Bundle {
+    uint32_t first_page = 0;
+    uint32_t pages = 0;
+    uint8_t shift = 0;
+    uint32_t lists = 0;
+  };
+  struct BundledList {
+    uint32_t bundle = 0;
+    uint32_t slice = 0;
+  };
+
+  void TakeBundles();
+  ListPlace TakeBundledList(size_t count);
+  // Takes the two sizes of the next bytes of the body.
+  StoredBytes TakeStoredBytes();
+  StoredBytes TakeFromBody(size_t stored, size_t plain);
+
   bool ok_ = true;
-  size_t body_bytes_ = 0;
+  BodyLayout layout_;
   size_t plain_bytes_ = 0;
-  std::vector<StringPage> pages_;
+  std::vector<Bundle> bundles_;
+  std::vector<BundledList> lists_;
+  size_t next_list_ = 0;
 };
 
+// The body of a block, for one reader on one thread. It fetches a page when that is first read, and
+// keeps it. After a fetch has failed, it fetches no other page.
 class BlockBody {
  public:
-  // This number of bytes can be read behind the body. A string with room for them is not copied.
-  static constexpr size_t kPadding = 8;
+  // Fills the null elements of `pages`, which begin with the page `first`.
+  using Fetch = std::function<absl::Status(size_t first, absl::Span<PagePtr> pages)>;
 
-  // `pages` must lie within `bytes`, and outlive the body.
-  BlockBody(std::string bytes, absl::Span<const StringPage> pages);
-  ~BlockBody();
-  BlockBody(const BlockBody&) = delete;
-  BlockBody& operator=(const BlockBody&) = delete;
+  BlockBody(size_t pages, Fetch fetch) : fetch_(std::move(fetch)), pages_(pages) {}
 
-  const char* data() const { return bytes_.data(); }
-  absl::string_view bytes() const { return {bytes_.data(), bytes_.size() - kPadding}; }
-  const StringPage& page(size_t number) const { return pages_[number]; }
-  // Returns the unpacked bytes of a page, which live as long as the body. Null if it is malformed.
-  const char* PageData(size_t number) const {
-    const char* const plain = plain_[number].load(std::memory_order_acquire);
-    return plain != nullptr ? plain : Unpack(number);
+  // Gets the slice that has the element `index` of a list. Its bytes live as long as the body.
+  // Returns false for an Error().
+  [[gnu::always_inline]] bool Get(const ListPlace& list, size_t index,
+                                  absl::string_view* bytes) const {
+    const size_t later = index >> list.shift;
+    const size_t page = list.page + (list.in_one_page ? 0 : later);
+    if (pages_[page] == nullptr && !FetchPages(page, 1)) return false;
+    return pages_[page]->Get(list.slice + (list.in_one_page ? later : 0), bytes);
   }
+  // These fetch all pages of a list with `count` elements, or of the body, in few reads.
+  absl::Status FetchList(const ListPlace& list, size_t count) const;
+  absl::Status FetchAll() const;
 
-  // The number of pages that have been decompressed.
-  size_t CountUnpacked() const;
-  // The memory that the body takes once all pages are unpacked.
-  size_t MemoryBytes() const;
+  // The reason why a read has returned false: a failed fetch, or else MalformedBlock().
+  absl::Status Error() const { return failure_.ok() ? MalformedBlock() : failure_; }
 
  private:
-  const char* Unpack(size_t number) const;
+  bool FetchPages(size_t first, size_t count) const;
 
-  std::string bytes_;
-  const absl::Span<const StringPage> pages_;
-  // For each page, a pointer into `bytes_`, or an owned array, or null until it is unpacked.
-  mutable std::vector<std::atomic<const char*>> plain_;
+  Fetch fetch_;
+  mutable std::vector<PagePtr> pages_;
+  mutable absl::Status failure_;
 };
 
 }  // namespace storage

@@ -45,12 +45,12 @@ const ColumnOutline* SectionOutline::FindColumn(uint32_t tag) const {
 absl::StatusOr<std::shared_ptr<const BlockOutline>> BlockOutline::Parse(std::string head) {
   const auto outline = std::make_shared<BlockOutline>(std::move(head));
   const absl::string_view bytes = outline->head_;
-  if (bytes.size() < 2 * kBlockChecksumBytes ||
+  if (bytes.size() < kBlockChecksumBytes ||
       MaskCrc32c(Crc32c(bytes.substr(0, bytes.size() - kBlockChecksumBytes))) !=
           outline->head_checksum()) {
     return absl::DataLossError("the head of a block of a row file does not match its checksum");
   }
-  HeadReader reader(bytes.substr(0, bytes.size() - (2 * kBlockChecksumBytes)));
+  HeadReader reader(bytes.substr(0, bytes.size() - kBlockChecksumBytes));
   outline->Read(&reader);
   if (!reader.ok() || !reader.at_end()) return MalformedBlock();
   return std::shared_ptr<const BlockOutline>(outline);
@@ -80,8 +80,7 @@ void BlockOutline::Read(HeadReader* head) {
     }
   }
   head->Require(rows_left == 0);
-  body_bytes_ = head->body_bytes();
-  pages_ = head->ReleasePages();
+  layout_ = head->TakeLayout();
 }
 
 bool BlockOutline::MayContain(uint64_t hash) const { return KeyFilterMayContain(filter_, hash); }
@@ -90,23 +89,15 @@ uint32_t BlockOutline::head_checksum() const {
   return ReadFixed32(head_.data() + head_.size() - kBlockChecksumBytes);
 }
 
-uint32_t BlockOutline::body_checksum() const {
-  return ReadFixed32(head_.data() + head_.size() - (2 * kBlockChecksumBytes));
-}
-
 size_t BlockOutline::MemoryBytes() const {
-  size_t bytes = sizeof(*this) + head_.capacity() + (pages_.capacity() * sizeof(StringPage));
+  size_t bytes = sizeof(*this) + head_.capacity() + (layout_.pages.capacity() * sizeof(PageEntry)) +
+                 (layout_.slices.capacity() * sizeof(StoredBytes));
   for (const SectionOutline& section : sections_) {
     bytes += sizeof(section) + section.keys.MemoryBytes();
     for (const ColumnOutline& column : section.columns)
       bytes += sizeof(column) + (column.forms.size() * sizeof(FieldForm));
   }
   return bytes;
-}
-
-void SealBlock(BlockBytes* block) {
-  AppendFixed32(MaskCrc32c(Crc32c(block->body)), &block->head);
-  AppendFixed32(MaskCrc32c(Crc32c(block->head)), &block->head);
 }
 
 }  // namespace storage

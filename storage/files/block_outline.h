@@ -74,13 +74,11 @@ class BlockOutline {
   // The section of each row, and its timestamp unless all rows have the same.
   const PackedIntegers& section_numbers() const { return section_numbers_; }
   const std::optional<PackedIntegers>& timestamps() const { return timestamps_; }
-  const std::vector<StringPage>& pages() const { return pages_; }
+  const BodyLayout& layout() const { return layout_; }
 
   absl::string_view head() const { return head_; }
-  // These are masked. That of the head also covers that of the body.
+  // It is masked, and also covers the checksums of the pages.
   uint32_t head_checksum() const;
-  uint32_t body_checksum() const;
-  size_t body_bytes() const { return body_bytes_; }
   size_t MemoryBytes() const;
 
  private:
@@ -89,16 +87,12 @@ class BlockOutline {
   const std::string head_;
   size_t rows_ = 0;
   size_t row_bytes_ = 0;
-  size_t body_bytes_ = 0;
   absl::string_view filter_;
   PackedIntegers section_numbers_;
   std::optional<PackedIntegers> timestamps_;
   std::vector<SectionOutline> sections_;
-  std::vector<StringPage> pages_;
+  BodyLayout layout_;
 };
-
-// Ends the head with the checksums of the body and of itself.
-void SealBlock(BlockBytes* block);
 
 }  // namespace storage
 

@@ -11,7 +11,7 @@ namespace storage {
 namespace {
 
 constexpr absl::string_view kRowFileMagic = "isochrow";
-constexpr uint32_t kRowFileFormat = 1;
+constexpr auto kNewestFileFormat = static_cast<uint32_t>(FileFormat::kPages);
 // The footer has the magic, and then these fields.
 constexpr size_t kFooterFormatAt = 8;
 constexpr size_t kFooterSizeAt = 12;
@@ -58,10 +58,15 @@ void AppendBlockEntry(const BlockEntry& entry, std::string* index) {
   AppendBytes(entry.last_key, index);
 }
 
-void FinishFileIndex(std::string* index) {
+void FinishFileIndex(const FileForm& form, std::string* index) {
+  if (form.format == FileFormat::kPages) {
+    std::string replaced;
+    AppendFixed64(static_cast<uint64_t>(form.replaced.nanoseconds()), &replaced);
+    index->insert(0, replaced);
+  }
   const size_t size = index->size();
   index->append(kRowFileMagic.data(), kRowFileMagic.size());
-  AppendFixed32(kRowFileFormat, index);
+  AppendFixed32(static_cast<uint32_t>(form.format), index);
   AppendFixed64(size, index);
   AppendFixed32(MaskCrc32c(Crc32c(*index)), index);
 }
@@ -74,22 +79,26 @@ absl::StatusOr<uint64_t> FileIndexBytes(absl::string_view footer, uint64_t file_
   return size + kRowFileFooterBytes;
 }
 
-absl::StatusOr<std::vector<BlockEntry>> ParseFileIndex(absl::string_view index,
-                                                       uint64_t file_bytes) {
+absl::StatusOr<std::vector<BlockEntry>> ParseFileIndex(absl::string_view index, uint64_t file_bytes,
+                                                       FileForm* form) {
   const size_t footer = index.size() - kRowFileFooterBytes;
   if (MaskCrc32c(Crc32c(index.substr(0, footer + kFooterChecksumAt))) !=
       ReadFixed32(&index[footer + kFooterChecksumAt])) {
     return absl::DataLossError("the index of a row file does not match its checksum");
   }
-  if (const uint32_t format = ReadFixed32(&index[footer + kFooterFormatAt]);
-      format != kRowFileFormat) {
-    if (format < kRowFileFormat) return MalformedFileIndex();
+  const uint32_t format = ReadFixed32(&index[footer + kFooterFormatAt]);
+  if (format == 0) return MalformedFileIndex();
+  if (format > kNewestFileFormat) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "a row file has format ", format, ", and this program reads format ", kRowFileFormat));
+        "a row file has format ", format, ", and this program reads up to ", kNewestFileFormat));
   }
+  Decoder in(index.substr(0, footer));
+  FileForm found{.format = static_cast<FileFormat>(format)};
+  if (found.format == FileFormat::kPages)
+    found.replaced = runtime::Timestamp(static_cast<int64_t>(in.TakeFixed64()));
   std::vector<BlockEntry> entries;
   uint64_t offset = 0;
-  for (Decoder in(index.substr(0, footer)); !in.at_end();) {
+  while (!in.at_end()) {
     BlockEntry entry = TakeBlockEntry(&in);
     if (in.failed() || !IsPossibleBlock(entry) ||
         (!entries.empty() && entry.first_key <= entries.back().last_key)) {
@@ -99,7 +108,8 @@ absl::StatusOr<std::vector<BlockEntry>> ParseFileIndex(absl::string_view index,
     offset += entry.head_bytes + entry.body_bytes;
     entries.push_back(entry);
   }
-  if (offset != file_bytes - index.size()) return MalformedFileIndex();
+  if (in.failed() || offset != file_bytes - index.size()) return MalformedFileIndex();
+  if (form != nullptr) *form = found;
   entries.shrink_to_fit();
   return entries;
 }

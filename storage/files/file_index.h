@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/base/time.h"
+#include "storage/files/file_form.h"
 
 namespace storage {
 
@@ -32,15 +33,15 @@ struct BlockEntry {
 };
 
 void AppendBlockEntry(const BlockEntry& entry, std::string* index);
-// Appends the footer to the entries.
-void FinishFileIndex(std::string* index);
+// Makes an index of the entries, and appends the footer.
+void FinishFileIndex(const FileForm& form, std::string* index);
 
 // Returns the size of the index and the footer together, as the footer claims it.
 absl::StatusOr<uint64_t> FileIndexBytes(absl::string_view footer, uint64_t file_bytes);
 // Parses those bytes, to which the entries point. Fails with FAILED_PRECONDITION for an intact file
 // of a later format, and otherwise with DATA_LOSS.
-absl::StatusOr<std::vector<BlockEntry>> ParseFileIndex(absl::string_view index,
-                                                       uint64_t file_bytes);
+absl::StatusOr<std::vector<BlockEntry>> ParseFileIndex(absl::string_view index, uint64_t file_bytes,
+                                                       FileForm* form = nullptr);
 
 }  // namespace storage
 

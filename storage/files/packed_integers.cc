@@ -3,10 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
+#include "storage/files/block_writer.h"
 #include "storage/files/field.h"
+#include "storage/files/file_limits.h"
 
 namespace storage {
 namespace {
@@ -45,7 +50,7 @@ constexpr auto kGroupReaders = []<size_t... kBits>(std::index_sequence<kBits...>
 
 }  // namespace
 
-void PackedIntegers::Pack(absl::Span<const int64_t> integers, BlockBytes* out) {
+void PackedIntegers::Pack(absl::Span<const int64_t> integers, BlockWriter* out) {
   const size_t count = integers.size();
   int64_t min = integers.front();
   int64_t max = min;
@@ -76,13 +81,12 @@ void PackedIntegers::Pack(absl::Span<const int64_t> integers, BlockBytes* out) {
   }
   for (const uint64_t number : {uint64_t{bits}, ToZigzag(min), span,
                                 ToZigzag(static_cast<int64_t>(slope)), ToZigzag(shift)}) {
-    AppendVarint(number, &out->head);
+    AppendVarint(number, out->head());
   }
   if (bits == 0) return;
 
-  const size_t offset = out->body.size();
-  out->body.resize(offset + PackedBytesFor(count, bits) + sizeof(uint64_t));
-  char* next = &out->body[offset];
+  std::string packed(PackedBytesFor(count, bits) + sizeof(uint64_t), '\0');
+  char* next = packed.data();
   const uint64_t base = static_cast<uint64_t>(min) + static_cast<uint64_t>(shift);
   uint64_t word = 0;
   uint32_t used = 0;  // The bits of `word` that belong to earlier integers: fewer than eight.
@@ -94,7 +98,8 @@ void PackedIntegers::Pack(absl::Span<const int64_t> integers, BlockBytes* out) {
     word = used == 64 ? 0 : word >> (used & ~7U);
     used %= 8;
   }
-  out->body.resize(offset + PackedBytesFor(count, bits));
+  packed.resize(PackedBytesFor(count, bits));
+  out->AddIntegers(bits, std::move(packed));
 }
 
 PackedIntegers::PackedIntegers(size_t count, HeadReader* head) : PackedIntegers(count) {
@@ -104,38 +109,52 @@ PackedIntegers::PackedIntegers(size_t count, HeadReader* head) : PackedIntegers(
   slope_ = static_cast<uint64_t>(FromZigzag(head->TakeVarint()));
   base_ = static_cast<uint64_t>(min_) + static_cast<uint64_t>(FromZigzag(head->TakeVarint()));
   mask_ = bits_ == 64 ? UINT64_MAX : (uint64_t{1} << bits_) - 1;
-  offset_ = head->TakeFromBody(PackedBytesFor(count, bits_));
+  if (bits_ > 0) place_ = head->TakeIntegers(count, PackedBytesFor(count, bits_));
   head->Require(min_ <= max_ && (bits_ <= kUnalignedBitsMax || bits_ == 64));
 }
 
-void PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
-  size_t done = 0;
-  if (bits_ < kGroupReaders.size()) {
-    done = count_ / 8 * 8;
-    kGroupReaders[bits_](body.data() + offset_, done, base_, out);
-    for (size_t i = 0; slope_ != 0 && i < done; ++i)
-      out[i] = static_cast<int64_t>(static_cast<uint64_t>(out[i]) + Rise(slope_, i));
+absl::Status PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
+  if (bits_ == 0) {
+    std::fill_n(out, count_, static_cast<int64_t>(base_));
+  } else {
+    RETURN_IF_ERROR(body.FetchList(place_, count_));
   }
-  for (size_t i = done; i < count_; ++i) out[i] = At(body, i);
+  for (size_t first = 0; bits_ > 0 && first < count_; first += place_.step()) {
+    const size_t count = std::min(place_.step(), count_ - first);
+    absl::string_view slice;
+    if (!body.Get(place_, first, &slice) || slice.size() != PackedBytesFor(count, bits_))
+      return body.Error();
+    size_t done = 0;
+    if (bits_ < kGroupReaders.size()) {
+      done = count / 8 * 8;
+      kGroupReaders[bits_](slice.data(), done, base_, out + first);
+    }
+    for (size_t i = done; i < count; ++i)
+      out[first + i] = static_cast<int64_t>(base_ + BitsAt(slice.data(), i));
+  }
+  for (size_t i = 0; slope_ != 0 && i < count_; ++i)
+    out[i] = static_cast<int64_t>(static_cast<uint64_t>(out[i]) + Rise(slope_, i));
+  return absl::OkStatus();
 }
 
 absl::Status PackedIntegers::ReadBelow(size_t end, const BlockBody& body,
                                        uint16_t* __restrict out) const {
+  std::array<int64_t, kBlockRowsMax> integers;
+  RETURN_IF_ERROR(ReadAll(body, integers.data()));
   uint64_t highest = 0;
   for (size_t i = 0; i < count_; ++i) {
-    const auto integer = static_cast<uint64_t>(At(body, i));
+    const auto integer = static_cast<uint64_t>(integers[i]);
     highest = std::max(highest, integer);
     out[i] = static_cast<uint16_t>(integer);
   }
   return highest < end ? absl::OkStatus() : MalformedBlock();
 }
 
-bool PackedIntegers::KeepsBounds(const BlockBody& body) const {
-  for (size_t i = 0; i < count_; ++i) {
-    const int64_t integer = At(body, i);
-    if (integer < min_ || integer > max_) return false;
-  }
-  return true;
+absl::Status PackedIntegers::VerifyBounds(const BlockBody& body) const {
+  std::vector<int64_t> integers(count_);
+  RETURN_IF_ERROR(ReadAll(body, integers.data()));
+  const auto is_within = [this](int64_t integer) { return integer >= min_ && integer <= max_; };
+  return std::ranges::all_of(integers, is_within) ? absl::OkStatus() : MalformedBlock();
 }
 
 }  // namespace storage

@@ -15,10 +15,12 @@
 
 namespace storage {
 
+class BlockWriter;
+
 class PackedIntegers {
  public:
   // `integers` must not be empty.
-  static void Pack(absl::Span<const int64_t> integers, BlockBytes* out);
+  static void Pack(absl::Span<const int64_t> integers, BlockWriter* out);
   // A list of `count` zeros, which needs no bytes.
   explicit PackedIntegers(size_t count = 0) : count_(static_cast<uint32_t>(count)) {}
   PackedIntegers(size_t count, HeadReader* head);
@@ -27,18 +29,24 @@ class PackedIntegers {
   int64_t min() const { return min_; }
   int64_t max() const { return max_; }
 
-  int64_t At(const BlockBody& body, size_t index) const {
-    const size_t bit = index * bits_;
-    uint64_t word = 0;
-    std::memcpy(&word, body.data() + offset_ + (bit / 8), sizeof(word));
-    return static_cast<int64_t>(base_ + Rise(slope_, index) + (word >> (bit % 8) & mask_));
+  // Returns false for the body's Error().
+  [[gnu::always_inline]] bool At(const BlockBody& body, size_t index, int64_t* integer) const {
+    uint64_t bits = 0;
+    if (bits_ != 0) {
+      absl::string_view slice;
+      const size_t place = place_.PlaceInSlice(index);
+      if (!body.Get(place_, index, &slice) || (place + 1) * bits_ > 8 * slice.size()) return false;
+      bits = BitsAt(slice.data(), place);
+    }
+    *integer = static_cast<int64_t>(base_ + Rise(slope_, index) + bits);
+    return true;
   }
   // Writes size() integers to `out`.
-  void ReadAll(const BlockBody& body, int64_t* out) const;
+  absl::Status ReadAll(const BlockBody& body, int64_t* out) const;
   // The same for integers that count from 0 to below `end`. Any other is DATA_LOSS.
   absl::Status ReadBelow(size_t end, const BlockBody& body, uint16_t* out) const;
-  // Whether all integers lie between min() and max(). Only a forged block fails this.
-  bool KeepsBounds(const BlockBody& body) const;
+  // Checks that all integers lie between min() and max(). Only a forged block fails this.
+  absl::Status VerifyBounds(const BlockBody& body) const;
 
  private:
   static constexpr int kSlopeFractionBits = 12;
@@ -48,12 +56,19 @@ class PackedIntegers {
     return static_cast<uint64_t>(static_cast<int64_t>(slope * index) >> kSlopeFractionBits);
   }
 
+  uint64_t BitsAt(const char* slice, size_t place) const {
+    const size_t bit = place * bits_;
+    uint64_t word = 0;
+    std::memcpy(&word, slice + (bit / 8), sizeof(word));
+    return word >> (bit % 8) & mask_;
+  }
+
   int64_t min_ = 0;
   int64_t max_ = 0;
   uint64_t base_ = 0;
   uint64_t slope_ = 0;
   uint64_t mask_ = 0;
-  uint32_t offset_ = 0;
+  ListPlace place_;
   uint32_t count_ = 0;
   uint32_t bits_ = 0;
 };

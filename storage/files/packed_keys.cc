@@ -4,7 +4,9 @@
 #include <array>
 #include <cstring>
 
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
+#include "storage/files/block_writer.h"
 #include "storage/files/file_limits.h"
 
 namespace storage {
@@ -50,7 +52,9 @@ KeyEnds ChooseKeyEnds(const StringList& keys, size_t front_bytes, size_t back_by
   ends.front =
       std::clamp(std::min(front_bytes, shortest), ends.shared, ends.shared + kKeyEndBytesMax);
   ends.back = std::min({back_bytes, shortest - ends.front, kKeyEndBytesMax});
-  if (ends.front + ends.back < longest) return ends;
+  // The advice may be wrong, as for an integer that looks like a text. One word needs no middle.
+  const bool is_one_word = shortest == longest && longest - ends.shared <= kKeyWordBytesMax;
+  if (ends.front + ends.back < longest && !is_one_word) return ends;
   return {.shared = ends.shared, .front = longest, .back = 0, .has_middle = false};
 }
 
@@ -88,7 +92,7 @@ std::string FindKeyDifferences(const StringList& keys, const KeyEnds& ends) {
 }  // namespace
 
 void PackedKeys::Pack(const StringList& keys, size_t front_bytes, size_t back_bytes,
-                      BlockBytes* out) {
+                      BlockWriter* out) {
   const KeyEnds ends = ChooseKeyEnds(keys, front_bytes, back_bytes);
   const std::string differences = FindKeyDifferences(keys, ends);
   std::string pattern(differences.size(), '\0');
@@ -103,23 +107,24 @@ void PackedKeys::Pack(const StringList& keys, size_t front_bytes, size_t back_by
       words.emplace_back(offset, 1);
     }
   }
-  AppendBytes(pattern, &out->head);
-  AppendVarint(ends.has_middle ? ends.back + 1 : 0, &out->head);
-  AppendVarint(words.size(), &out->head);
+  out->BeginGroup(BlockWriter::Use::kKeys, keys.size());
+  AppendBytes(pattern, out->head());
+  AppendVarint(ends.has_middle ? ends.back + 1 : 0, out->head());
+  AppendVarint(words.size(), out->head());
   std::vector<int64_t> integers(keys.size());
   for (const auto& [offset, bytes] : words) {
     const uint64_t flip = FlipOfKeyWord(bytes);
     for (size_t i = 0; i < keys.size(); ++i)
       integers[i] = static_cast<int64_t>(ReadKeyWord(ends.Find(keys[i], offset), bytes) ^ flip);
-    AppendVarint(offset, &out->head);
-    AppendVarint(bytes, &out->head);
+    AppendVarint(offset, out->head());
+    AppendVarint(bytes, out->head());
     PackedIntegers::Pack(integers, out);
   }
   if (!ends.has_middle) return;
   StringList middles;
   for (size_t i = 0; i < keys.size(); ++i)
     middles.Add(keys[i].substr(ends.front, keys[i].size() - pattern.size()));
-  PackedStrings::Pack(middles, out);
+  PackedStrings::Pack(std::move(middles), out);
 }
 
 PackedKeys::PackedKeys(size_t count, HeadReader* head)
@@ -156,8 +161,9 @@ bool PackedKeys::At(const BlockBody& body, size_t index, std::string* buffer,
                 pattern_.size() - front_bytes_);
   }
   for (const Word& word : words_) {
-    uint64_t bits =
-        static_cast<uint64_t>(word.integers.At(body, index)) ^ FlipOfKeyWord(word.bytes);
+    int64_t integer = 0;
+    if (!word.integers.At(body, index, &integer)) return false;
+    uint64_t bits = static_cast<uint64_t>(integer) ^ FlipOfKeyWord(word.bytes);
     char* const begin = out + word.offset + (word.offset < front_bytes_ ? 0 : middle.size());
     for (char* byte = begin + word.bytes; byte != begin; bits >>= 8)
       *--byte = static_cast<char>(bits);
@@ -181,14 +187,14 @@ uint64_t PackedKeys::Word::InWindow(int64_t integer, size_t window) const {
   return offset >= window ? first >> (8 * (offset - window)) : first << (8 * (window - offset));
 }
 
-void PackedKeys::ReadWindows(const BlockBody& body, size_t offset, uint64_t flip,
-                             int64_t* __restrict out) const {
+absl::Status PackedKeys::ReadWindows(const BlockBody& body, size_t offset, uint64_t flip,
+                                     int64_t* __restrict out) const {
   const uint64_t constant = ReadKeyWord(pattern_.data() + offset, kKeyWordBytesMax);
   std::fill_n(out, count_, static_cast<int64_t>(constant ^ flip));
   for (const Word& word : words_) {
     if (!word.Overlaps(offset, offset + kKeyWordBytesMax)) continue;
     std::array<int64_t, kBlockRowsMax> integers;
-    word.integers.ReadAll(body, integers.data());
+    RETURN_IF_ERROR(word.integers.ReadAll(body, integers.data()));
     if (word.offset + word.bytes == offset + kKeyWordBytesMax) {
       // Most words are the last bytes of an integer, and so need no shift.
       const auto word_flip = static_cast<int64_t>(FlipOfKeyWord(word.bytes));
@@ -199,6 +205,7 @@ void PackedKeys::ReadWindows(const BlockBody& body, size_t offset, uint64_t flip
     for (size_t i = 0; i < count_; ++i)
       out[i] ^= static_cast<int64_t>(word.InWindow(integers[i], offset));
   }
+  return absl::OkStatus();
 }
 
 std::pair<uint64_t, uint64_t> PackedKeys::WindowBounds(size_t offset) const {
@@ -218,9 +225,7 @@ std::pair<uint64_t, uint64_t> PackedKeys::WindowBounds(size_t offset) const {
 }
 
 absl::Status PackedKeys::Verify(const BlockBody& body) const {
-  for (const Word& word : words_) {
-    if (!word.integers.KeepsBounds(body)) return MalformedBlock();
-  }
+  for (const Word& word : words_) RETURN_IF_ERROR(word.integers.VerifyBounds(body));
   if (!middles_) return absl::OkStatus();
   std::vector<absl::string_view> middles(count_);
   return middles_->ReadAll(body, middles.data());

@@ -26,11 +26,11 @@ namespace storage {
 class PackedKeys {
  public:
   // `keys` must ascend, and not be empty. The sizes of the front and the back are only advice.
-  static void Pack(const StringList& keys, size_t front_bytes, size_t back_bytes, BlockBytes* out);
+  static void Pack(const StringList& keys, size_t front_bytes, size_t back_bytes, BlockWriter* out);
   // The keys point into the head.
   PackedKeys(size_t count, HeadReader* head);
 
-  // Rebuilds a key at the start of `*buffer`. Returns false if the block is malformed.
+  // Rebuilds a key at the start of `*buffer`. Returns false for the body's Error().
   bool At(const BlockBody& body, size_t index, std::string* buffer, absl::string_view* key) const;
 
   absl::string_view pattern() const { return pattern_; }
@@ -44,7 +44,7 @@ class PackedKeys {
   // place in the pattern.
   bool HasWindow(size_t offset) const;
   // Writes the window of each key to `out`, with the bits of `flip` inverted.
-  void ReadWindows(const BlockBody& body, size_t offset, uint64_t flip, int64_t* out) const;
+  absl::Status ReadWindows(const BlockBody& body, size_t offset, uint64_t flip, int64_t* out) const;
   // No window is below the first number, or above the second.
   std::pair<uint64_t, uint64_t> WindowBounds(size_t offset) const;
 

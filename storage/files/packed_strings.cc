@@ -4,20 +4,16 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
+#include <utility>
+#include <vector>
 
 #include "runtime/base/status_macros.h"
-#include "runtime/base/threshold.h"
 #include "storage/coding.h"
+#include "storage/files/block_writer.h"
 #include "storage/files/file_limits.h"
 
 namespace storage {
 namespace {
-
-// The average page has between half of this size and this size. Larger pages compress better, and
-// make a lookup slower.
-constexpr runtime::Threshold kStringPageBytes{8 << 10, 32};
-constexpr size_t kPageShiftMax = std::bit_width(kBlockRowsMax - 1);
 
 // Returns false if more than a quarter of the strings differ.
 bool MakeDictionary(const StringList& strings, StringList* entries, std::vector<int64_t>* codes) {
@@ -40,40 +36,35 @@ bool MakeDictionary(const StringList& strings, StringList* entries, std::vector<
   return true;
 }
 
-void PackEntries(const StringList& entries, BlockBytes* out) {
-  const size_t count = entries.size();
-  const size_t bytes = entries.Joined(0, count).size();
-  size_t shift = kPageShiftMax;
-  while (shift > 0 && bytes << shift > kStringPageBytes * count) --shift;
-  PackedIntegers::Pack(entries.offsets(), out);
-  AppendVarint(shift, &out->head);
-  const size_t step = size_t{1} << shift;
-  for (size_t begin = 0; begin < count; begin += step) {
-    const size_t end = std::min(count, begin + step);
-    out->AppendPage(entries.Joined(begin, end), end - begin);
-  }
+// Format 1 also stores where the last entry ends.
+size_t CountOffsets(size_t entries, FileFormat format) {
+  return entries + (format == FileFormat::kWholeBlocks ? 1 : 0);
 }
 
 }  // namespace
 
-void PackedStrings::Pack(const StringList& strings, BlockBytes* out) {
+void PackedStrings::Pack(StringList strings, BlockWriter* out) {
   StringList entries;
   std::vector<int64_t> codes;
   const bool has_dictionary = MakeDictionary(strings, &entries, &codes);
-  AppendVarint(has_dictionary ? entries.size() : 0, &out->head);
-  if (has_dictionary) PackedIntegers::Pack(codes, out);
-  PackEntries(has_dictionary ? entries : strings, out);
+  AppendVarint(has_dictionary ? entries.size() : 0, out->head());
+  if (has_dictionary) {
+    PackedIntegers::Pack(codes, out);
+    out->BeginGroup(BlockWriter::Use::kWhole, entries.size());
+  } else {
+    entries = std::move(strings);
+  }
+  PackedIntegers::Pack({entries.offsets().data(), CountOffsets(entries.size(), out->format())},
+                       out);
+  out->AddStrings(std::move(entries));
 }
 
 PackedStrings::PackedStrings(size_t count, HeadReader* head) {
   const size_t in_dictionary = head->TakeCount(0, count);
   if (in_dictionary > 0) codes_.emplace(count, head);
-  offsets_ = PackedIntegers((codes_ ? in_dictionary : count) + 1, head);
-  page_shift_ = static_cast<uint32_t>(head->TakeCount(0, kPageShiftMax));
-  first_page_ = static_cast<uint32_t>(head->page_count());
-  uint32_t start = 0;
-  for (size_t begin = 0; begin < entries() && head->ok(); begin += size_t{1} << page_shift_)
-    start += head->TakePage(start);
+  entries_ = static_cast<uint32_t>(codes_ ? in_dictionary : count);
+  offsets_ = PackedIntegers(CountOffsets(entries_, head->format()), head);
+  place_ = head->TakeStrings(entries_);
 }
 
 absl::Status PackedStrings::ReadAll(const BlockBody& body, absl::string_view* out) const {
@@ -87,8 +78,17 @@ absl::Status PackedStrings::ReadAll(const BlockBody& body, absl::string_view* ou
 }
 
 absl::Status PackedStrings::ReadEntries(const BlockBody& body, absl::string_view* out) const {
-  for (size_t i = 0, count = entries(); i < count; ++i) {
-    if (!EntryAt(body, i, &out[i])) return MalformedBlock();
+  std::array<int64_t, kBlockRowsMax + 1> offsets;
+  RETURN_IF_ERROR(body.FetchList(place_, entries_));
+  RETURN_IF_ERROR(offsets_.ReadAll(body, offsets.data()));
+  for (size_t first = 0; first < entries_; first += place_.step()) {
+    absl::string_view slice;
+    if (!body.Get(place_, first, &slice)) return body.Error();
+    const size_t last = std::min<size_t>(entries_, first + place_.step()) - 1;
+    for (size_t i = first; i <= last; ++i) {
+      const uint64_t end = i == last ? slice.size() : Distance(offsets[first], offsets[i + 1]);
+      if (!Cut(slice, Distance(offsets[first], offsets[i]), end, &out[i])) return MalformedBlock();
+    }
   }
   return absl::OkStatus();
 }

@@ -4,68 +4,59 @@
 #include <utility>
 
 #include "runtime/base/status_macros.h"
-#include "storage/crc32c.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/key_filter.h"
 
 namespace storage {
 
 absl::StatusOr<std::shared_ptr<const RowBlock>> RowBlock::Open(
-    std::shared_ptr<const BlockOutline> outline, std::string body, runtime::Timestamp timestamp) {
-  if (body.size() != outline->body_bytes() ||
-      MaskCrc32c(Crc32c(body)) != outline->body_checksum()) {
-    return absl::DataLossError("the body of a block of a row file does not match its checksum");
-  }
-  const auto block = std::make_shared<RowBlock>(std::move(outline), std::move(body), timestamp);
-  if (block->outline().sections().size() > 1) RETURN_IF_ERROR(block->PlaceRows());
-  return std::shared_ptr<const RowBlock>(block);
+    std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
+    runtime::Timestamp timestamp, std::shared_ptr<const Places> places) {
+  auto block = std::make_shared<RowBlock>(std::move(outline), std::move(fetch), timestamp);
+  block->places_ = std::move(places);
+  if (!block->places_ && block->outline().sections().size() > 1)
+    RETURN_IF_ERROR(block->PlaceRows());
+  return std::shared_ptr<const RowBlock>(std::move(block));
 }
 
-RowBlock::RowBlock(std::shared_ptr<const BlockOutline> outline, std::string body,
+RowBlock::RowBlock(std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
                    runtime::Timestamp timestamp)
     : outline_(std::move(outline)),
-      body_(std::move(body), outline_->pages()),
+      body_(outline_->layout().pages.size(), std::move(fetch)),
       timestamp_(timestamp) {}
 
 absl::Status RowBlock::PlaceRows() {
   const std::vector<SectionOutline>& sections = outline_->sections();
   std::array<uint16_t, kBlockRowsMax> numbers;
   RETURN_IF_ERROR(outline_->section_numbers().ReadBelow(sections.size(), body_, numbers.data()));
-  places_.resize(rows());
-  rows_of_sections_.resize(sections.size());
-  for (size_t i = 0; i < sections.size(); ++i) rows_of_sections_[i].reserve(sections[i].rows);
-  for (size_t row = 0; row < places_.size(); ++row) {
-    std::vector<uint16_t>& own = rows_of_sections_[numbers[row]];
+  Places places;
+  places.of_rows.resize(rows());
+  places.rows_of_sections.resize(sections.size());
+  for (size_t i = 0; i < sections.size(); ++i) places.rows_of_sections[i].reserve(sections[i].rows);
+  for (size_t row = 0; row < places.of_rows.size(); ++row) {
+    std::vector<uint16_t>& own = places.rows_of_sections[numbers[row]];
     if (own.size() == sections[numbers[row]].rows) return MalformedBlock();
-    places_[row] = {numbers[row], static_cast<uint16_t>(own.size())};
+    places.of_rows[row] = {numbers[row], static_cast<uint16_t>(own.size())};
     own.push_back(static_cast<uint16_t>(row));
   }
+  places_ = std::make_shared<const Places>(std::move(places));
   return absl::OkStatus();
-}
-
-runtime::Timestamp RowBlock::oldest() const {
-  return outline_->timestamps() ? runtime::Timestamp(outline_->timestamps()->min()) : timestamp_;
-}
-
-runtime::Timestamp RowBlock::newest() const {
-  return outline_->timestamps() ? runtime::Timestamp(outline_->timestamps()->max()) : timestamp_;
 }
 
 absl::StatusOr<absl::string_view> RowBlock::ReadFields(absl::Span<const ColumnOutline> columns,
                                                        size_t position, std::string* buffer) const {
   size_t size = 0;
   for (const ColumnOutline& column : columns) {
-    const size_t forms = column.forms.size();
-    const auto which =
-        forms == 1 ? 0 : static_cast<size_t>(column.form_numbers.At(body_, position));
-    if (which >= forms) return MalformedBlock();
-    const FieldForm& form = column.forms[which];
+    int64_t which = 0;
+    if (column.forms.size() > 1 && !column.form_numbers.At(body_, position, &which))
+      return body_.Error();
+    if (static_cast<size_t>(which) >= column.forms.size()) return MalformedBlock();
+    const FieldForm& form = column.forms[static_cast<size_t>(which)];
     int64_t number = 0;
     absl::string_view string;
-    if (form.has_number()) {
-      number = column.numbers->At(body_, position);
-    } else if (form.has_string() && !column.strings->At(body_, position, &string)) {
-      return MalformedBlock();
+    if (form.has_number() ? !column.numbers->At(body_, position, &number)
+                          : form.has_string() && !column.strings->At(body_, position, &string)) {
+      return body_.Error();
     }
     if (columns.size() == 1 && form.coding == FieldCoding::kRest && form.lead_bytes == 0)
       return string;
@@ -79,11 +70,26 @@ absl::StatusOr<absl::string_view> RowBlock::ReadFields(absl::Span<const ColumnOu
 
 absl::StatusOr<RowBlock::Found> RowBlock::LowerBound(absl::string_view key) const {
   std::string buffer;
-  size_t low = 0;
-  size_t high = rows();
+  return Search(0, rows(), key, &buffer);
+}
+
+absl::StatusOr<RowBlock::Found> RowBlock::LowerBoundFrom(size_t from, absl::string_view key,
+                                                         std::string* buffer) const {
+  for (size_t step = 1; from + step <= rows(); from += step, step *= 2) {
+    const size_t row = from + step - 1;
+    ASSIGN_OR_RETURN(const absl::string_view probed, ReadKey(row, buffer));
+    const int order = probed.compare(key);
+    if (order == 0) return Found{.row = row, .equal = true};
+    if (order > 0) return Search(from, row, key, buffer);
+  }
+  return Search(from, rows(), key, buffer);
+}
+
+absl::StatusOr<RowBlock::Found> RowBlock::Search(size_t low, size_t high, absl::string_view key,
+                                                 std::string* buffer) const {
   while (low < high) {
     const size_t middle = low + ((high - low) / 2);
-    ASSIGN_OR_RETURN(const absl::string_view probed, ReadKey(middle, &buffer));
+    ASSIGN_OR_RETURN(const absl::string_view probed, ReadKey(middle, buffer));
     const int order = probed.compare(key);
     if (order == 0) return Found{.row = middle, .equal = true};
     if (order < 0) {
@@ -96,8 +102,8 @@ absl::StatusOr<RowBlock::Found> RowBlock::LowerBound(absl::string_view key) cons
 }
 
 absl::Status RowBlock::Verify() const {
-  if (outline_->timestamps() && !outline_->timestamps()->KeepsBounds(body_))
-    return MalformedBlock();
+  RETURN_IF_ERROR(body_.FetchAll());
+  if (outline_->timestamps()) RETURN_IF_ERROR(outline_->timestamps()->VerifyBounds(body_));
   for (const SectionOutline& section : outline_->sections()) RETURN_IF_ERROR(VerifyLists(section));
   std::array<std::string, 2> key_buffers;
   std::string value_buffer;
@@ -119,16 +125,13 @@ absl::Status RowBlock::Verify() const {
 absl::Status RowBlock::VerifyLists(const SectionOutline& section) const {
   RETURN_IF_ERROR(section.keys.Verify(body_));
   std::vector<absl::string_view> strings(section.rows);
+  std::vector<uint16_t> forms(section.rows);
   for (const ColumnOutline& column : section.columns) {
-    if (column.numbers && !column.numbers->KeepsBounds(body_)) return MalformedBlock();
+    if (column.forms.size() > 1) RETURN_IF_ERROR(column.ReadForms(body_, forms.data()));
+    if (column.numbers) RETURN_IF_ERROR(column.numbers->VerifyBounds(body_));
     if (column.strings) RETURN_IF_ERROR(column.strings->ReadAll(body_, strings.data()));
   }
   return absl::OkStatus();
-}
-
-size_t RowBlock::MemoryBytes() const {
-  return sizeof(*this) + outline_->MemoryBytes() + body_.MemoryBytes() +
-         (places_.size() * (sizeof(Place) + sizeof(uint16_t)));
 }
 
 }  // namespace storage

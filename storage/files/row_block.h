@@ -3,12 +3,14 @@
 // Rows are read one by one here. Whole columns are read through the lists of the outline:
 //
 //   const ColumnOutline* column = block.outline().sections()[0].FindColumn(tag);
-//   column->numbers->ReadAll(block.body(), integers);
+//   RETURN_IF_ERROR(column->numbers->ReadAll(block.body(), integers));
 //
-// Guarantees:  all bytes have matched their checksums. Each read stays within the block, whatever
-//              its bytes are, and returns DATA_LOSS for a list that is malformed. Only Verify()
-//              proves that the keys ascend, and that the bounds and the filter are true.
-// Concurrency: immutable, and shared between threads.
+// Guarantees:  no byte is used before it has matched its checksum. Each read stays within the
+//              block, whatever its bytes are, and returns DATA_LOSS for a list that is malformed.
+//              Only Verify() proves that the keys ascend, and that the bounds and filter are true.
+// Pages:       a read fetches the pages that it needs, so it may wait for the disk, and fail like a
+//              read of the file. The block keeps them, and its file, for as long as it lives.
+// Concurrency: one thread at a time. Each reader has a RowBlock of its own.
 #ifndef STORAGE_FILES_ROW_BLOCK_H_
 #define STORAGE_FILES_ROW_BLOCK_H_
 
@@ -34,36 +36,46 @@ class RowBlock {
     uint16_t section = 0;
     uint16_t position = 0;
   };
+  // How the rows of a block are divided among its sections. It is immutable.
+  struct Places {
+    std::vector<Place> of_rows;
+    std::vector<std::vector<uint16_t>> rows_of_sections;
+
+    size_t MemoryBytes() const { return of_rows.size() * (sizeof(Place) + sizeof(uint16_t)); }
+  };
   struct Found {
     size_t row = 0;
     bool equal = false;
   };
 
-  // All rows have `timestamp`, unless the outline lists theirs. Fails with DATA_LOSS.
+  // All rows have `timestamp`, unless the outline lists theirs. `places` may be that of an earlier
+  // RowBlock of the same block, which saves reading them.
   static absl::StatusOr<std::shared_ptr<const RowBlock>> Open(
-      std::shared_ptr<const BlockOutline> outline, std::string body, runtime::Timestamp timestamp);
+      std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
+      runtime::Timestamp timestamp, std::shared_ptr<const Places> places);
   // Use Open().
-  RowBlock(std::shared_ptr<const BlockOutline> outline, std::string body,
+  RowBlock(std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
            runtime::Timestamp timestamp);
 
   const BlockOutline& outline() const { return *outline_; }
-  const std::shared_ptr<const BlockOutline>& shared_outline() const { return outline_; }
   const BlockBody& body() const { return body_; }
   size_t rows() const { return outline_->rows(); }
 
+  // It is null if there is only one section.
+  const std::shared_ptr<const Places>& places() const { return places_; }
   Place PlaceOf(size_t row) const {
-    return places_.empty() ? Place{.position = static_cast<uint16_t>(row)} : places_[row];
+    return places_ ? places_->of_rows[row] : Place{.position = static_cast<uint16_t>(row)};
   }
   size_t RowAt(size_t section, size_t position) const {
-    return rows_of_sections_.empty() ? position : rows_of_sections_[section][position];
+    return places_ ? places_->rows_of_sections[section][position] : position;
   }
 
-  runtime::Timestamp TimestampOf(size_t row) const {
+  absl::StatusOr<runtime::Timestamp> ReadTimestamp(size_t row) const {
     const auto& own = outline_->timestamps();
-    return own ? runtime::Timestamp(own->At(body_, row)) : timestamp_;
+    int64_t nanoseconds = timestamp_.nanoseconds();
+    if (own && !own->At(body_, row, &nanoseconds)) return body_.Error();
+    return runtime::Timestamp(nanoseconds);
   }
-  runtime::Timestamp oldest() const;
-  runtime::Timestamp newest() const;
 
   // These return bytes of the block, or rebuild them in `*buffer`, which they may enlarge.
   absl::StatusOr<absl::string_view> ReadKey(size_t row, std::string* buffer) const {
@@ -71,7 +83,7 @@ class RowBlock {
     absl::string_view key;
     if (outline_->sections()[place.section].keys.At(body_, place.position, buffer, &key))
       return key;
-    return MalformedBlock();
+    return body_.Error();
   }
   absl::StatusOr<absl::string_view> ReadValue(size_t row, std::string* buffer) const {
     const Place place = PlaceOf(row);
@@ -83,22 +95,23 @@ class RowBlock {
 
   // Finds the first row whose key is at or after `key`. That is rows() if there is none.
   absl::StatusOr<Found> LowerBound(absl::string_view key) const;
+  // The same for a key that is after all rows before `from`. It is fast if the row is near that.
+  absl::StatusOr<Found> LowerBoundFrom(size_t from, absl::string_view key,
+                                       std::string* buffer) const;
 
   // Reads everything. After that no read of this block fails.
   absl::Status Verify() const;
-  // The memory that the block and its outline may come to take.
-  size_t MemoryBytes() const;
 
  private:
   absl::Status PlaceRows();
+  absl::StatusOr<Found> Search(size_t low, size_t high, absl::string_view key,
+                               std::string* buffer) const;
   absl::Status VerifyLists(const SectionOutline& section) const;
 
   const std::shared_ptr<const BlockOutline> outline_;
   const BlockBody body_;
   const runtime::Timestamp timestamp_;
-  // These are empty if there is only one section.
-  std::vector<Place> places_;
-  std::vector<std::vector<uint16_t>> rows_of_sections_;
+  std::shared_ptr<const Places> places_;
 };
 
 }  // namespace storage

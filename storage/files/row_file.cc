@@ -16,6 +16,9 @@
 namespace storage {
 namespace {
 
+// The memory that the cache and the allocator need for an entry, besides its contents.
+constexpr size_t kCacheEntryBytes = 160;
+
 class RowFileInMemory final : public leveldb::RandomAccessFile {
  public:
   explicit RowFileInMemory(std::string bytes) : bytes_(std::move(bytes)) {}
@@ -35,14 +38,17 @@ class RowFileInMemory final : public leveldb::RandomAccessFile {
 template <typename Part>
 class BlockCacheKey {
  public:
-  BlockCacheKey(uint64_t id, size_t number)
-      : words_{id, (2 * number) + (std::is_same_v<Part, RowBlock> ? 1 : 0)} {}
+  BlockCacheKey(uint64_t id, size_t number, size_t page)
+      : words_{id, (uint64_t{number} << 32) + kFirstOfPart + page} {}
 
   leveldb::Slice slice() const {
     return {reinterpret_cast<const char*>(words_.data()), sizeof(words_)};
   }
 
  private:
+  static constexpr uint64_t kFirstOfPart =
+      std::is_same_v<Part, Page> ? 2 : uint64_t{std::is_same_v<Part, BlockOutline>};
+
   std::array<uint64_t, 2> words_;
 };
 
@@ -77,25 +83,29 @@ absl::Status RowFile::ReadIndex() {
   ASSIGN_OR_RETURN(const std::string footer, ReadBytes(bytes_ - footer_bytes, footer_bytes));
   ASSIGN_OR_RETURN(const uint64_t size, FileIndexBytes(footer, bytes_));
   ASSIGN_OR_RETURN(index_, ReadBytes(bytes_ - size, size));
-  ASSIGN_OR_RETURN(blocks_, ParseFileIndex(index_, bytes_));
+  ASSIGN_OR_RETURN(blocks_, ParseFileIndex(index_, bytes_, &form_));
   for (BlockEntry& entry : blocks_) {
     if (entry.oldest == kNoTimestamp) entry.oldest = entry.newest = options_.adopted;
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> RowFile::ReadBytes(uint64_t offset, size_t size) const {
-  std::string bytes(size + BlockBody::kPadding, '\0');
-  bytes.resize(size);
-  if (size == 0) return bytes;
+absl::StatusOr<absl::string_view> RowFile::ReadInto(uint64_t offset, size_t size,
+                                                    char* scratch) const {
+  if (size == 0) return absl::string_view(scratch, 0);
   leveldb::Slice result;
-  if (const leveldb::Status status = source_->Read(offset, size, &result, bytes.data());
-      !status.ok()) {
+  if (const leveldb::Status status = source_->Read(offset, size, &result, scratch); !status.ok()) {
     if (options_.convert_error) return options_.convert_error(status);
     return absl::UnavailableError(status.ToString());
   }
   if (result.size() != size) return absl::DataLossError("a row file is too short");
-  if (result.data() != bytes.data()) std::memcpy(bytes.data(), result.data(), size);
+  return absl::string_view(result.data(), size);
+}
+
+absl::StatusOr<std::string> RowFile::ReadBytes(uint64_t offset, size_t size) const {
+  std::string bytes(size, '\0');
+  ASSIGN_OR_RETURN(const absl::string_view read, ReadInto(offset, size, bytes.data()));
+  if (read.data() != bytes.data()) std::memcpy(bytes.data(), read.data(), size);
   return bytes;
 }
 
@@ -121,11 +131,11 @@ std::optional<size_t> RowFile::BlockAround(absl::string_view key) const {
 // --- Blocks and the cache ---
 
 template <typename Part>
-std::shared_ptr<const Part> RowFile::FindCached(size_t number) const {
+std::shared_ptr<const Part> RowFile::FindCached(size_t number, size_t page) const {
   leveldb::Cache* const cache = options_.cache.get();
   if (cache == nullptr) return nullptr;
   leveldb::Cache::Handle* const handle =
-      cache->Lookup(BlockCacheKey<Part>(options_.cache_id, number).slice());
+      cache->Lookup(BlockCacheKey<Part>(options_.cache_id, number, page).slice());
   if (handle == nullptr) return nullptr;
   std::shared_ptr<const Part> part =
       *static_cast<const std::shared_ptr<const Part>*>(cache->Value(handle));
@@ -134,14 +144,16 @@ std::shared_ptr<const Part> RowFile::FindCached(size_t number) const {
 }
 
 template <typename Part>
-void RowFile::AddToCache(size_t number, const std::shared_ptr<const Part>& part) const {
+void RowFile::AddToCache(const std::shared_ptr<const Part>& part, size_t number,
+                         size_t page) const {
   leveldb::Cache* const cache = options_.cache.get();
   if (cache == nullptr) return;
   const auto drop = [](const leveldb::Slice&, void* value) {
     delete static_cast<std::shared_ptr<const Part>*>(value);
   };
-  cache->Release(cache->Insert(BlockCacheKey<Part>(options_.cache_id, number).slice(),
-                               new std::shared_ptr<const Part>(part), part->MemoryBytes(), drop));
+  cache->Release(cache->Insert(BlockCacheKey<Part>(options_.cache_id, number, page).slice(),
+                               new std::shared_ptr<const Part>(part),
+                               part->MemoryBytes() + kCacheEntryBytes, drop));
 }
 
 absl::StatusOr<std::shared_ptr<const BlockOutline>> RowFile::LoadOutline(size_t number) const {
@@ -155,38 +167,86 @@ absl::StatusOr<std::shared_ptr<const BlockOutline>> RowFile::LoadOutline(size_t 
                                        times->max() == entry.newest.nanoseconds()
                                  : entry.oldest == entry.newest;
   if (outline->head_checksum() != entry.checksum || outline->rows() != entry.rows ||
-      outline->row_bytes() != entry.row_bytes || outline->body_bytes() != entry.body_bytes ||
-      !times_agree) {
+      outline->row_bytes() != entry.row_bytes || outline->layout().bytes != entry.body_bytes ||
+      outline->layout().format != form_.format || !times_agree) {
     return BlockUnlikeItsEntry();
   }
   return outline;
 }
 
-absl::StatusOr<std::shared_ptr<const RowBlock>> RowFile::LoadBlock(
-    size_t number, std::shared_ptr<const BlockOutline> outline) const {
-  const BlockEntry& entry = blocks_[number];
-  ASSIGN_OR_RETURN(std::string body, ReadBytes(entry.offset + entry.head_bytes, entry.body_bytes));
-  return RowBlock::Open(std::move(outline), std::move(body), entry.oldest);
+absl::Status RowFile::LoadPages(size_t number, const BodyLayout& layout, size_t first,
+                                absl::Span<PagePtr> pages) const {
+  const BlockEntry& block = blocks_[number];
+  const size_t begin = layout.pages[first].bytes.offset;
+  const StoredBytes& last = layout.pages[first + pages.size() - 1].bytes;
+  const size_t size = last.offset + last.stored - begin;
+  const auto scratch = std::make_unique_for_overwrite<char[]>(size);
+  ASSIGN_OR_RETURN(const absl::string_view read,
+                   ReadInto(block.offset + block.head_bytes + begin, size, scratch.get()));
+  for (size_t i = 0; i < pages.size(); ++i) {
+    const PageEntry& page = layout.pages[first + i];
+    const absl::string_view stored = read.substr(page.bytes.offset - begin, page.bytes.stored);
+    ASSIGN_OR_RETURN(pages[i], Page::Make(page, stored, layout.slices));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowFile::FetchPages(size_t number, const BodyLayout& layout, BlockCaching caching,
+                                 size_t first, absl::Span<PagePtr> pages) const {
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (pages[i] == nullptr) pages[i] = FindCached<Page>(number, first + i);
+  }
+  for (size_t begin = 0; begin < pages.size(); ++begin) {
+    if (pages[begin] != nullptr) continue;
+    size_t end = begin + 1;
+    while (end < pages.size() && pages[end] == nullptr) ++end;
+    RETURN_IF_ERROR(LoadPages(number, layout, first + begin, pages.subspan(begin, end - begin)));
+    for (size_t i = begin; i < end && caching == BlockCaching::kFill; ++i)
+      AddToCache(pages[i], number, first + i);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::shared_ptr<const BlockOutline>> RowFile::ReadOutline(
     size_t number, BlockCaching caching) const {
   if (auto cached = FindCached<BlockOutline>(number)) return cached;
-  if (const auto block = FindCached<RowBlock>(number)) return block->shared_outline();
   ASSIGN_OR_RETURN(std::shared_ptr<const BlockOutline> outline, LoadOutline(number));
-  if (caching == BlockCaching::kFill) AddToCache(number, outline);
+  if (caching == BlockCaching::kFill) AddToCache(outline, number);
   return outline;
 }
 
 absl::StatusOr<std::shared_ptr<const RowBlock>> RowFile::ReadBlock(
-    size_t number, BlockCaching caching, std::shared_ptr<const BlockOutline> outline) const {
-  if (auto cached = FindCached<RowBlock>(number)) return cached;
+    size_t number, BlockCaching caching, std::shared_ptr<const BlockOutline> outline,
+    std::shared_ptr<absl::Status> failure) const {
   if (outline == nullptr) {
-    ASSIGN_OR_RETURN(outline, ReadOutline(number, BlockCaching::kLeave));
+    ASSIGN_OR_RETURN(outline, ReadOutline(number, caching));
   }
-  ASSIGN_OR_RETURN(std::shared_ptr<const RowBlock> block, LoadBlock(number, std::move(outline)));
-  if (caching == BlockCaching::kFill) AddToCache(number, block);
+  // The block keeps its outline, and so the layout.
+  auto fetch = [file = shared_from_this(), number, layout = &outline->layout(), caching,
+                failure = std::move(failure)](size_t first, absl::Span<PagePtr> pages) {
+    absl::Status fetched = file->FetchPages(number, *layout, caching, first, pages);
+    if (failure != nullptr) failure->Update(fetched);
+    return fetched;
+  };
+  const auto places =
+      outline->sections().size() > 1 ? FindCached<RowBlock::Places>(number) : nullptr;
+  ASSIGN_OR_RETURN(
+      std::shared_ptr<const RowBlock> block,
+      RowBlock::Open(std::move(outline), std::move(fetch), blocks_[number].oldest, places));
+  if (block->places() != places && caching == BlockCaching::kFill)
+    AddToCache(block->places(), number);
   return block;
+}
+
+absl::StatusOr<BlockBytes> RowFile::ReadStoredBlock(size_t number) const {
+  const BlockEntry& entry = blocks_[number];
+  ASSIGN_OR_RETURN(const auto outline, LoadOutline(number));
+  ASSIGN_OR_RETURN(std::string body, ReadBytes(entry.offset + entry.head_bytes, entry.body_bytes));
+  for (const PageEntry& page : outline->layout().pages) {
+    RETURN_IF_ERROR(
+        CheckPage(page, absl::string_view(body).substr(page.bytes.offset, page.bytes.stored)));
+  }
+  return BlockBytes{std::string(outline->head()), std::move(body)};
 }
 
 // --- Lookups ---
@@ -198,20 +258,34 @@ absl::StatusOr<bool> RowFile::MayContain(absl::string_view key) const {
   return outline->MayContain(HashForKeyFilter(key));
 }
 
-absl::StatusOr<std::optional<FileRow>> RowFile::Get(absl::string_view key,
-                                                    BlockCaching caching) const {
+absl::StatusOr<RowFile::FoundRow> RowFile::FindRow(absl::string_view key, BlockCaching caching,
+                                                   TimeSpan span) const {
   const std::optional<size_t> number = BlockAround(key);
-  if (!number) return std::optional<FileRow>();
-  std::shared_ptr<const RowBlock> block = FindCached<RowBlock>(*number);
-  if (block == nullptr) {
-    ASSIGN_OR_RETURN(auto outline, ReadOutline(*number, caching));
-    if (!outline->MayContain(HashForKeyFilter(key))) return std::optional<FileRow>();
-    ASSIGN_OR_RETURN(block, ReadBlock(*number, caching, std::move(outline)));
-  }
+  if (!number || !span.Overlaps(blocks_[*number].oldest, blocks_[*number].newest))
+    return FoundRow();
+  ASSIGN_OR_RETURN(auto outline, ReadOutline(*number, caching));
+  if (!outline->MayContain(HashForKeyFilter(key))) return FoundRow();
+  ASSIGN_OR_RETURN(auto block, ReadBlock(*number, caching, std::move(outline)));
   ASSIGN_OR_RETURN(const RowBlock::Found found, block->LowerBound(key));
-  if (!found.equal) return std::optional<FileRow>();
-  FileRow row{block->TimestampOf(found.row), {}};
-  ASSIGN_OR_RETURN(const absl::string_view value, block->ReadValue(found.row, &row.value));
+  if (!found.equal) return FoundRow();
+  ASSIGN_OR_RETURN(const runtime::Timestamp timestamp, block->ReadTimestamp(found.row));
+  if (!span.Overlaps(timestamp, timestamp)) return FoundRow();
+  return FoundRow{std::move(block), found.row, timestamp};
+}
+
+absl::StatusOr<std::optional<runtime::Timestamp>> RowFile::GetTimestamp(absl::string_view key,
+                                                                        BlockCaching caching,
+                                                                        TimeSpan span) const {
+  ASSIGN_OR_RETURN(const FoundRow found, FindRow(key, caching, span));
+  return found.block == nullptr ? std::nullopt : std::optional(found.timestamp);
+}
+
+absl::StatusOr<std::optional<FileRow>> RowFile::Get(absl::string_view key, BlockCaching caching,
+                                                    TimeSpan span) const {
+  ASSIGN_OR_RETURN(const FoundRow found, FindRow(key, caching, span));
+  if (found.block == nullptr) return std::optional<FileRow>();
+  FileRow row{found.timestamp, {}};
+  ASSIGN_OR_RETURN(const absl::string_view value, found.block->ReadValue(found.row, &row.value));
   if (value.data() == row.value.data()) {
     row.value.resize(value.size());
   } else {
@@ -223,8 +297,12 @@ absl::StatusOr<std::optional<FileRow>> RowFile::Get(absl::string_view key,
 // --- Verification ---
 
 absl::Status RowFile::VerifyBlock(size_t number) const {
-  ASSIGN_OR_RETURN(auto outline, LoadOutline(number));
-  ASSIGN_OR_RETURN(const auto block, LoadBlock(number, std::move(outline)));
+  ASSIGN_OR_RETURN(const auto outline, LoadOutline(number));
+  const auto load = [&](size_t first, absl::Span<PagePtr> pages) {
+    return LoadPages(number, outline->layout(), first, pages);
+  };
+  ASSIGN_OR_RETURN(const auto block,
+                   RowBlock::Open(outline, load, blocks_[number].oldest, nullptr));
   RETURN_IF_ERROR(block->Verify());
   std::string buffer;
   ASSIGN_OR_RETURN(const absl::string_view first, block->ReadKey(0, &buffer));

@@ -6,8 +6,8 @@
 // Guarantees:  nothing is used before it has matched its checksum. Damaged or malformed bytes give
 //              DATA_LOSS. A file whose checksums are right may still contradict itself, for example
 //              with a filter that lacks a key. Verify() proves that it does not.
-// Memory:      an open file holds its index. Outlines and blocks live in the cache, and for as
-//              long as a caller holds them, even after the file is closed.
+// Memory:      an open file holds its index. Outlines and pages live in the cache, and for as long
+//              as a caller holds them or their block.
 // Concurrency: thread-safe. Reads are synchronous, and may wait for the disk.
 #ifndef STORAGE_FILES_ROW_FILE_H_
 #define STORAGE_FILES_ROW_FILE_H_
@@ -23,8 +23,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "runtime/base/time.h"
 #include "storage/files/block_outline.h"
+#include "storage/files/file_form.h"
 #include "storage/files/file_index.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/row_block.h"
@@ -44,10 +46,20 @@ struct FileRow {
   friend bool operator==(const FileRow&, const FileRow&) = default;
 };
 
-// Whether a block that is read from the file enters the cache. Long scans leave the cache alone.
+// Whether what is read from the file enters the cache. Long scans leave the cache alone.
 enum class BlockCaching : uint8_t { kFill, kLeave };
 
-class RowFile {
+// The timestamps from `oldest` through `newest`.
+struct TimeSpan {
+  runtime::Timestamp oldest = runtime::Timestamp::Min();
+  runtime::Timestamp newest = runtime::Timestamp::Max();
+
+  bool Overlaps(runtime::Timestamp from, runtime::Timestamp to) const {
+    return from <= newest && to >= oldest;
+  }
+};
+
+class RowFile : public std::enable_shared_from_this<RowFile> {
  public:
   struct Options {
     // The timestamp of the rows that have none.
@@ -71,6 +83,7 @@ class RowFile {
   RowFile& operator=(const RowFile&) = delete;
 
   uint64_t bytes() const { return bytes_; }
+  const FileForm& form() const { return form_; }
   // It covers the checksums of all blocks, and so tells this file from others.
   uint32_t checksum() const;
   size_t MemoryBytes() const;
@@ -82,39 +95,61 @@ class RowFile {
   // Reads only the head of a block, so that a scan can skip the block by its bounds.
   absl::StatusOr<std::shared_ptr<const BlockOutline>> ReadOutline(size_t number,
                                                                   BlockCaching caching) const;
-  // `outline` may be the result of ReadOutline() for this block, which saves reading it again.
+  // `outline` may be the result of ReadOutline() for this block, which saves reading it again. The
+  // block fetches its pages later. If that fails, the error is also stored in `*failure`.
   absl::StatusOr<std::shared_ptr<const RowBlock>> ReadBlock(
-      size_t number, BlockCaching caching,
-      std::shared_ptr<const BlockOutline> outline = nullptr) const;
+      size_t number, BlockCaching caching, std::shared_ptr<const BlockOutline> outline = nullptr,
+      std::shared_ptr<absl::Status> failure = nullptr) const;
+  // Returns a block as the source has it, once all its checksums have matched.
+  absl::StatusOr<BlockBytes> ReadStoredBlock(size_t number) const;
 
   // Returns false only if the file lacks the key. It reads at most the head of one block.
   absl::StatusOr<bool> MayContain(absl::string_view key) const;
+  // These find the key's row only if it was written within `span`. The second reads no value.
   absl::StatusOr<std::optional<FileRow>> Get(absl::string_view key,
-                                             BlockCaching caching = BlockCaching::kFill) const;
+                                             BlockCaching caching = BlockCaching::kFill,
+                                             TimeSpan span = {}) const;
+  absl::StatusOr<std::optional<runtime::Timestamp>> GetTimestamp(absl::string_view key,
+                                                                 BlockCaching caching,
+                                                                 TimeSpan span) const;
 
   // These read the source, and never the cache. Afterwards only new damage can fail a read.
   absl::Status VerifyBlock(size_t number) const;
   absl::Status Verify() const;
 
  private:
+  struct FoundRow {
+    std::shared_ptr<const RowBlock> block;  // Null if there is no such row.
+    size_t row = 0;
+    runtime::Timestamp timestamp;
+  };
+
   absl::Status ReadIndex();
-  // The result has room for the padding of a body.
+  // The result lies in `scratch`, which has `size` bytes, or in the source.
+  absl::StatusOr<absl::string_view> ReadInto(uint64_t offset, size_t size, char* scratch) const;
   absl::StatusOr<std::string> ReadBytes(uint64_t offset, size_t size) const;
+  // These two read the source. The second replaces all of `pages`, which begin with page `first`.
   absl::StatusOr<std::shared_ptr<const BlockOutline>> LoadOutline(size_t number) const;
-  absl::StatusOr<std::shared_ptr<const RowBlock>> LoadBlock(
-      size_t number, std::shared_ptr<const BlockOutline> outline) const;
+  absl::Status LoadPages(size_t number, const BodyLayout& layout, size_t first,
+                         absl::Span<PagePtr> pages) const;
+  // Fills the null elements of `pages`: from the cache, or with one read for each run of them.
+  absl::Status FetchPages(size_t number, const BodyLayout& layout, BlockCaching caching,
+                          size_t first, absl::Span<PagePtr> pages) const;
   // Returns the block between whose first and last key `key` lies.
   std::optional<size_t> BlockAround(absl::string_view key) const;
+  absl::StatusOr<FoundRow> FindRow(absl::string_view key, BlockCaching caching,
+                                   TimeSpan span) const;
 
-  // `Part` is BlockOutline or RowBlock.
+  // `Part` is BlockOutline, RowBlock::Places or Page. Only the last has a `page`.
   template <typename Part>
-  std::shared_ptr<const Part> FindCached(size_t number) const;
+  std::shared_ptr<const Part> FindCached(size_t number, size_t page = 0) const;
   template <typename Part>
-  void AddToCache(size_t number, const std::shared_ptr<const Part>& part) const;
+  void AddToCache(const std::shared_ptr<const Part>& part, size_t number, size_t page = 0) const;
 
   const std::shared_ptr<const leveldb::RandomAccessFile> source_;
   const uint64_t bytes_;
   Options options_;
+  FileForm form_;
   std::string index_;
   std::vector<BlockEntry> blocks_;
 };

@@ -26,8 +26,8 @@ absl::Status FileKeysOutOfOrder() {
 
 }  // namespace
 
-RowFileBuilder::RowFileBuilder(Options options)
-    : block_rows_(options.block_rows), block_(options.cutter) {
+RowFileBuilder::RowFileBuilder(Options options, FileForm form)
+    : block_rows_(options.block_rows), form_(form), block_(options.cutter, form.format) {
   CHECK(block_rows_ >= 1 && block_rows_ <= kBlockRowsMax) << block_rows_ << " rows in a block";
 }
 
@@ -51,31 +51,25 @@ absl::Status RowFileBuilder::Add(absl::string_view key, absl::string_view value,
   newest_ = std::max(newest_, timestamp);
   last_key_.assign(key.data(), key.size());
   ++rows_;
-  if (block_.rows() == block_rows_ || block_.weight() >= kBlockWeightMax ||
-      block_.row_bytes() + kFileRowBytesMax > kBlockRowBytesMax) {
-    FinishBlock();
-  }
+  if (block_.rows() == block_rows_ || block_.is_full()) FinishBlock();
   return absl::OkStatus();
 }
 
-absl::Status RowFileBuilder::AddBlock(const RowBlock& block) {
-  std::string first_buffer;
-  std::string last_buffer;
-  ASSIGN_OR_RETURN(const absl::string_view first, block.ReadKey(0, &first_buffer));
-  ASSIGN_OR_RETURN(const absl::string_view last, block.ReadKey(block.rows() - 1, &last_buffer));
-  if (last < first) return MalformedBlock();
-  if (!empty() && first <= last_key_) return FileKeysOutOfOrder();
+absl::Status RowFileBuilder::AddBlock(const RowFile& file, size_t number) {
+  const BlockEntry& entry = file.blocks()[number];
+  if (file.form() != form_) return absl::InvalidArgumentError("the row files differ in form");
+  if (!empty() && entry.first_key <= last_key_) return FileKeysOutOfOrder();
+  ASSIGN_OR_RETURN(const BlockBytes block, file.ReadStoredBlock(number));
   FinishBlock();
-  AppendBlock(block.outline().head(), block.body().bytes(),
-              {.first_key = first,
-               .last_key = last,
-               .oldest = block.oldest(),
-               .newest = block.newest(),
-               .rows = block.rows(),
-               .row_bytes = block.outline().row_bytes()});
-  last_key_.assign(last.data(), last.size());
-  rows_ += block.rows();
+  AppendBlock(block.head, block.body, entry);
+  last_key_.assign(entry.last_key.data(), entry.last_key.size());
+  rows_ += entry.rows;
   return absl::OkStatus();
+}
+
+void RowFileBuilder::NoteReplaced(runtime::Timestamp at) {
+  CHECK(form_.format == FileFormat::kPages);
+  form_.replaced = form_.is_history() ? std::max(form_.replaced, at) : at;
 }
 
 void RowFileBuilder::FinishBlock() {
@@ -106,7 +100,7 @@ std::string RowFileBuilder::TakeBytes() {
 
 std::string RowFileBuilder::Finish() {
   FinishBlock();
-  FinishFileIndex(&index_);
+  FinishFileIndex(form_, &index_);
   blocks_ += std::exchange(index_, {});
   return TakeBytes();
 }

@@ -6,8 +6,9 @@
 //
 // Guarantees:  any key and any value come back exactly. The same calls give the same bytes, with
 //              one version of the compression library. A call that fails adds nothing.
-// Level:       the caller must not store or send a row file below level 3.
-// Concurrency: one thread at a time. It touches no disk.
+// Level:       the caller must not store or send a row file below level 3, nor one of format 2
+//              below level 4.
+// Concurrency: one thread at a time. Only AddBlock() touches a disk.
 #ifndef STORAGE_FILES_ROW_FILE_BUILDER_H_
 #define STORAGE_FILES_ROW_FILE_BUILDER_H_
 
@@ -20,10 +21,11 @@
 #include "runtime/base/time.h"
 #include "storage/files/block_builder.h"
 #include "storage/files/builder_options.h"
+#include "storage/files/file_form.h"
 #include "storage/files/file_index.h"
 #include "storage/files/file_limits.h"
-#include "storage/files/row_block.h"
 #include "storage/files/row_cutter.h"
+#include "storage/files/row_file.h"
 #include "storage/key_range.h"
 
 namespace storage {
@@ -32,14 +34,17 @@ class RowFileBuilder {
  public:
   using Options = BuilderOptions;
 
-  explicit RowFileBuilder(Options options);
+  explicit RowFileBuilder(Options options, FileForm form = {});
 
   // Fails with INVALID_ARGUMENT unless the key is after all earlier ones, and FitsInRowFile().
   absl::Status Add(absl::string_view key, absl::string_view value,
                    runtime::Timestamp timestamp = kNoTimestamp);
-  // Copies a block without decoding its values. Its rows keep the timestamps that they have in
-  // `block`, including that of an adoption. Its keys must be after all earlier ones.
-  absl::Status AddBlock(const RowBlock& block);
+  // Copies a block without decoding it. Its rows keep the timestamps that they have in `file`,
+  // including that of an adoption. Its keys must be after all earlier ones, and the two files must
+  // have the same form.
+  absl::Status AddBlock(const RowFile& file, size_t number);
+  // Makes this a history file, whose FileForm::replaced is at least `at`. It must have format 2.
+  void NoteReplaced(runtime::Timestamp at);
 
   uint64_t rows() const { return rows_; }
   bool empty() const { return rows_ == 0; }
@@ -57,6 +62,7 @@ class RowFileBuilder {
   void AppendBlock(absl::string_view head, absl::string_view body, BlockEntry entry);
 
   size_t block_rows_;
+  FileForm form_;
   BlockBuilder block_;
   // These three describe the unfinished block.
   Key first_key_;

@@ -32,7 +32,10 @@ bool RowFileIterator::ReadRow(size_t row) {
   key_buffer_ ^= 1;
   const absl::StatusOr<absl::string_view> read = block_->ReadKey(row, &key_buffers_[key_buffer_]);
   if (!read.ok()) return Succeeds(read.status());
+  const absl::StatusOr<runtime::Timestamp> timestamp = block_->ReadTimestamp(row);
+  if (!timestamp.ok()) return Succeeds(timestamp.status());
   key_ = *read;
+  timestamp_ = *timestamp;
   row_ = row;
   valid_ = true;
   return true;

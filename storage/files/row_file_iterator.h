@@ -6,7 +6,7 @@
 //
 // Guarantees:  keys come in order, even from a forged file. After an error the iterator stays
 //              invalid. A value is rebuilt only when it is asked for.
-// Cache:       with kFill, only the block that a seek finds and the one after it enter the cache.
+// Cache:       with kFill, only pages of the block that a seek finds and of the next one enter it.
 // Concurrency: one thread. The file must outlive the iterator.
 #ifndef STORAGE_FILES_ROW_FILE_ITERATOR_H_
 #define STORAGE_FILES_ROW_FILE_ITERATOR_H_
@@ -44,7 +44,7 @@ class RowFileIterator {
   void Next();
   void Prev();
   absl::string_view key() const { return key_; }
-  runtime::Timestamp timestamp() const { return block_->TimestampOf(row_); }
+  runtime::Timestamp timestamp() const { return timestamp_; }
   absl::StatusOr<absl::string_view> value() { return block_->ReadValue(row_, &value_buffer_); }
 
   // The current block, and the number of the current row in it.
@@ -69,6 +69,7 @@ class RowFileIterator {
   size_t blocks_since_seek_ = 0;
   size_t row_ = 0;
   absl::string_view key_;
+  runtime::Timestamp timestamp_;
   // Keys alternate between the buffers, so that each can be compared with the one before it.
   std::array<std::string, 2> key_buffers_;
   size_t key_buffer_ = 0;

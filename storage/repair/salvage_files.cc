@@ -130,6 +130,7 @@ absl::Status Salvage::ForEach(const KeyRange& stored, const Visitor& visit) {
   const auto visit_rows_before = [&](const std::string& end) -> absl::Status {
     for (; rows.Valid() && rows.key().compare(end) < 0; rows.Next()) {
       const std::string key = rows.key().ToString();
+      if (rows.value().empty()) RETURN_IF_ERROR(AsSecondRead(rows.file_status()));
       ASSIGN_OR_RETURN(const absl::string_view value,
                        Unseal(key, {rows.value().data(), rows.value().size()}));
       RETURN_IF_ERROR(visit(key, value));

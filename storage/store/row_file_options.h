@@ -27,8 +27,9 @@ struct RowFileOptions {
   // Whether cold rows move from LevelDB into new files, once the node has set a level that
   // allows it. The files that a store has are rewritten and joined in any case.
   bool folds = false;
-  // A row is cold when it has not been written for this long.
-  runtime::Duration cold_after = std::chrono::minutes(1);
+  // A row is cold when it has not been written for this long. Many rows that were written once are
+  // folded sooner.
+  runtime::Duration cold_after = std::chrono::seconds(20);
   // Garbage that is this much older than the horizon leaves its file, however little it is.
   runtime::Duration overdue_after = std::chrono::hours(6);
   // Fewer cold rows than this stay in LevelDB.

@@ -102,13 +102,17 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
   const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
   // The stored horizon stands still in a group without writes.
   const runtime::Timestamp overdue = EarlierBy(request.horizon, options_.files.overdue_after);
+  const runtime::ClusterLevel& level = world_.level();
   const FoldRules rules{
       .horizon = horizon,
       .settled = request.settled,
       .cold = std::min(request.settled, EarlierBy(request.now, options_.files.cold_after)),
       .overdue = short_of_space_ ? horizon : std::min(horizon, overdue),
       .makes_files = MakesFiles(),
-      .short_of_space = short_of_space_};
+      .short_of_space = short_of_space_,
+      .format = level.is_set() && level.Allows(runtime::feature::kPagedFiles)
+                    ? FileFormat::kPages
+                    : FileFormat::kWholeBlocks};
   absl::StatusOr<FoldWork> work = co_await runtime::RunBlocking(
       &world_.blocking(),
       [view = std::move(view), epoch = epoch_, range = request.range, rules]() mutable {

@@ -103,7 +103,7 @@ const ExtentSet& View::extents() const {
   return extents_ == nullptr ? *kNone : *extents_;
 }
 
-absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
+absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching, runtime::Timestamp at) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(caching));
   if (extents_ == nullptr) return it;
   if (merged_ == nullptr) {
@@ -111,6 +111,7 @@ absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
         it, extents_.get(), &database_->row_files().opener(),
         caching == Caching::kFill ? BlockCaching::kFill : BlockCaching::kLeave);
   }
+  merged_->LeaveOutReplaced(at);
   return merged_.get();
 }
 
@@ -157,11 +158,10 @@ absl::Status View::FindInFiles(absl::string_view key, runtime::Timestamp at,
   if (*newest && (*newest)->timestamp == at) return absl::OkStatus();
   const runtime::Timestamp oldest =
       *newest ? (*newest)->timestamp + runtime::Duration(1) : runtime::Timestamp::Min();
-  const auto keep = [newest](FileRow row) {
-    if (*newest && (*newest)->timestamp >= row.timestamp) return;
-    *newest = Version{row.timestamp, std::move(row.value)};
-  };
-  return database_->Judge(VisitFileVersions(this, key, oldest, at, BlockCaching::kFill, keep));
+  ASSIGN_OR_RETURN(std::optional<FileRow> row,
+                   database_->Judge(FindNewestInFiles(this, key, {oldest, at})));
+  if (row) *newest = Version{row->timestamp, std::move(row->value)};
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
@@ -194,6 +194,8 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
     if (!absl::StartsWith(ToView(it->key()), prefix)) break;
+    // The value of a file's row is empty if its page could not be read.
+    if (it->value().empty()) RETURN_IF_ERROR(IteratorStatus());
     ASSIGN_OR_RETURN(Version version, CurrentVersion(*it, key));
     versions.push_back(std::move(version));
   }

@@ -149,7 +149,9 @@ class View {
   };
   Writes writes() const { return writes_; }
   enum class Caching { kFill, kLeave };
-  absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
+  // From its next seek on, it may leave out versions that have a newer one at or below `at`.
+  absl::StatusOr<leveldb::Iterator*> iterator(Caching caching,
+                                              runtime::Timestamp at = runtime::Timestamp::Min());
   // The same without the rows of files. Moving either iterator moves the other.
   absl::StatusOr<leveldb::Iterator*> leveldb_iterator(Caching caching);
   const ExtentSet& extents() const;

@@ -20,7 +20,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from node_process import LIMIT, Node, start_cluster, until
+from node_process import LIMIT, start_cluster, until
+from node_process import NodeWithoutFolding as Node
 
 ISOCHRON = sys.argv.pop(1)
 # The rows take 24 MB and a shard's log keeps 16 MB, so the log cannot restore the table.

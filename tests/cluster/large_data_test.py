@@ -129,7 +129,9 @@ class LargeData(unittest.TestCase):
         self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY, n int, v bytea)")
         # 60 MB that do not compress. Staging and the update write them three more times.
         value = random.Random(1).randbytes(100_000)
-        self.cursor.execute("INSERT INTO t SELECT i, 0, %s FROM generate_series(1, 600) i", [value])
+        self.cursor.execute(
+            "INSERT INTO t SELECT i, 0, overlay(%s PLACING md5(i::text)::bytea FROM 1) "
+            "FROM generate_series(1, 600) i", [value])
         self.cursor.execute("UPDATE t SET n = 1")
         until("one version of each row", lambda: 50 < self.table_megabytes() < 100)
         self.cursor.execute("DELETE FROM t WHERE id > 10")

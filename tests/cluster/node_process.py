@@ -161,6 +161,13 @@ class Node:
         return done.stdout.split("\n")[:-1]
 
 
+class NodeWithoutFolding(Node):
+    """A node whose rows stay where they were written, for tests that damage certain files."""
+
+    def command(self, *flags: str) -> list[str]:
+        return super().command("--no-folding", *flags)
+
+
 def start_cluster(nodes: list[Node], *flags: str) -> None:
     """Creates a cluster on the first node and joins the others to it.
 

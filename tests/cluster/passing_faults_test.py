@@ -18,7 +18,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from node_process import LIMIT, Node, start_cluster, until
+from node_process import LIMIT, start_cluster, until
+from node_process import NodeWithoutFolding as Node
 
 ISOCHRON = sys.argv.pop(1)
 LIBRARY = os.path.abspath(sys.argv.pop(1))

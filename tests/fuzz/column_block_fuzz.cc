@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "runtime/base/check.h"
 #include "runtime/base/random.h"
+#include "runtime/base/threshold.h"
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/rows/block_decoder.h"
 #include "sql/engine/rows/row_codec.h"
@@ -125,13 +126,14 @@ void TryAsRows(const std::string& input) {
   std::erase_if(
       rows, [](const auto& row) { return !storage::FitsInRowFile(row.first, row.second.value); });
   if (rows.empty()) return;
-  const auto build = [&rows] {
-    return storage::MustOpenRowFile(storage::BuildRowFile(rows, {.cutter = &SqlCutter()}));
+  runtime::Random random(storage::Crc32c(input));
+  const runtime::SmallThresholds small_pages(random.Next());
+  const auto build = [&rows, format = storage::kFileFormats[random.Next() % 2]] {
+    return storage::MustOpenRowFile(storage::BuildRowFile(rows, {.cutter = &SqlCutter()}, format));
   };
   const auto file = build();
   reader->ReadFile(*file, /*sound=*/true);
 
-  runtime::Random random(storage::Crc32c(input));
   const auto forge = [&random](std::string* bytes) {
     if (!bytes->empty()) (*bytes)[random.Next() % bytes->size()] = static_cast<char>(random.Next());
   };

@@ -48,7 +48,8 @@ void TryAsPart(const std::string& part) {
 // Makes a file of the records, and forges some bytes of its index and its footer.
 void TryAsStagedFile(const std::string& records) {
   if (!txn::DecodePart(records).ok()) return;
-  const auto part = txn::MakeFilePart(records, {.cutter = &sql::SqlCutter(), .block_rows = 2});
+  const auto part = txn::MakeFilePart(records, {.cutter = &sql::SqlCutter(), .block_rows = 2},
+                                      storage::kFileFormats[records.size() % 2]);
   if (!part.ok()) return;
   CHECK(txn::CheckPart(*part).ok());
   std::string file = part->substr(1);

@@ -89,6 +89,7 @@ void TryAsFileRecord(const std::string& bytes) {
   const auto again =
       storage::DecodeFileRecord(storage::EncodeFileRecord(*extents->front()->file, ranges), 1);
   CHECK(again.ok() && again->size() == extents->size());
+  CHECK(again->front()->file->form == extents->front()->file->form);
 }
 
 void TryAsKeySet(const std::string& bytes) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "paxos/fold_schedule.h"
 #include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 
@@ -68,6 +69,27 @@ TEST_F(GarbageTest, IsFoundAfterARestart) {
   Pass(6s);
   Pass(6s);
   EXPECT_GE(Collected(3), kRows);
+}
+
+TEST(FoldTest, ABurstGetsAPassSoonAndAnotherWhenItsRowsAreCold) {
+  const storage::RowFileOptions options;
+  const storage::KeySet keys = storage::KeySet::Of({{"a", "z"}});
+  runtime::MonotonicTime now;
+  FoldSchedule schedule(now);
+  const auto pass_after = [&](runtime::Duration pause) {
+    now = now + pause;
+    if (!schedule.IsDue(now, options, /*short_of_space=*/false)) return false;
+    schedule.Stepped(schedule.NextRange(now, keys).value(),
+                     {.rest = {}, .examined = 100'000, .waiting = 1});
+    return !schedule.NextRange(now, keys);
+  };
+  schedule.Changed(100'000);
+  EXPECT_FALSE(pass_after(1s));
+  EXPECT_TRUE(pass_after(options.cold_after / 4));
+  schedule.Changed(1);
+  EXPECT_TRUE(pass_after(options.cold_after));
+  schedule.Changed(1);
+  EXPECT_FALSE(pass_after(options.cold_after)) << "a few changes are not worth a pass";
 }
 
 TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {

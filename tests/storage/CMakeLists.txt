@@ -11,7 +11,7 @@ add_isochron_test(
   SOURCES dead_keys_test.cc encodings_test.cc key_encoding_test.cc range_snapshot_test.cc
           key_set_test.cc row_file_damage_test.cc row_file_test.cc row_model.cc
           store_damage_test.cc store_model_test.cc store_real_test.cc
-          store_files_test.cc store_test.cc version_scan_test.cc
+          store_files_test.cc store_pages_test.cc store_test.cc version_scan_test.cc
   LINK storage runtime_real runtime_simulated
   LABELS threads
   LONG "Seeds/(StoreModelTest|WrongByteTest).*/[3-9]$")

@@ -31,7 +31,7 @@ class Source {
   explicit Source(uint64_t seed, bool with_files = false)
       : rig_(seed), random_(seed), with_files_(with_files) {
     if (with_files) rig_.options().files = TinyFileOptions(&random_);
-    rig_.world().level().Set(runtime::Level::k3);
+    rig_.world().level().Set(runtime::Level::k4);
     EXPECT_TRUE(rig_.Open().ok());
   }
   ~Source() {

@@ -9,12 +9,17 @@
 namespace storage {
 namespace {
 
-std::string SampleRowFile(size_t block_rows) {
-  const LetterCutter cutter;
-  return BuildRowFile(SampleFileRows(), {.cutter = &cutter, .block_rows = block_rows});
-}
+class RowFileDamage : public testing::TestWithParam<FileFormat> {
+ protected:
+  static std::string SampleRowFile(size_t block_rows) {
+    const LetterCutter cutter;
+    return BuildRowFile(SampleFileRows(), {.cutter = &cutter, .block_rows = block_rows},
+                        GetParam());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Formats, RowFileDamage, testing::ValuesIn(kFileFormats));
 
-TEST(RowFileDamage, EveryWrongByteIsDetected) {
+TEST_P(RowFileDamage, EveryWrongByteIsDetected) {
   const std::string good = SampleRowFile(20);
   const FileRows rows = SampleFileRows();
   for (size_t at = 0; at < good.size(); ++at) {
@@ -28,6 +33,9 @@ TEST(RowFileDamage, EveryWrongByteIsDetected) {
     }
     ASSERT_TRUE(absl::IsDataLoss((*file)->Verify()));
     ASSERT_TRUE(absl::IsDataLoss(ScanRowFile(**file).status()));
+    absl::Status copied = (*file)->ReadStoredBlock(0).status();
+    copied.Update((*file)->ReadStoredBlock(1).status());
+    ASSERT_TRUE(absl::IsDataLoss(copied));
     for (const auto& [key, row] : {*rows.begin(), *rows.rbegin()}) {
       const auto found = (*file)->Get(key);
       ASSERT_TRUE(found.ok() ? *found == row : absl::IsDataLoss(found.status()));
@@ -35,7 +43,7 @@ TEST(RowFileDamage, EveryWrongByteIsDetected) {
   }
 }
 
-TEST(RowFileDamage, EveryPartOfAFileIsRefused) {
+TEST_P(RowFileDamage, EveryPartOfAFileIsRefused) {
   const std::string good = SampleRowFile(20);
   for (size_t cut = 1; cut <= good.size(); ++cut) {
     for (const std::string& part : {good.substr(cut), good.substr(0, good.size() - cut)})
@@ -43,9 +51,9 @@ TEST(RowFileDamage, EveryPartOfAFileIsRefused) {
   }
 }
 
-TEST(RowFileDamage, TheIntactBlockOfAnotherFileIsDetected) {
-  std::string bytes = BuildRowFile({{"k", {kNoTimestamp, "one"}}}, {});
-  const std::string other = BuildRowFile({{"k", {kNoTimestamp, "two"}}}, {});
+TEST_P(RowFileDamage, TheIntactBlockOfAnotherFileIsDetected) {
+  std::string bytes = BuildRowFile({{"k", {kNoTimestamp, "one"}}}, {}, GetParam());
+  const std::string other = BuildRowFile({{"k", {kNoTimestamp, "two"}}}, {}, GetParam());
   const auto file = MustOpenRowFile(bytes);
   EXPECT_NE(file->checksum(), MustOpenRowFile(other)->checksum());
   const size_t size = file->blocks()[0].head_bytes + file->blocks()[0].body_bytes;
@@ -53,9 +61,9 @@ TEST(RowFileDamage, TheIntactBlockOfAnotherFileIsDetected) {
   EXPECT_TRUE(absl::IsDataLoss(MustOpenRowFile(bytes)->Get("k").status()));
 }
 
-TEST(RowFileDamage, ALaterFormatIsNoDamage) {
+TEST_P(RowFileDamage, ALaterFormatIsNoDamage) {
   std::string bytes = SampleRowFile(20);
-  bytes[bytes.size() - 16] = 2;
+  bytes[bytes.size() - 16] = 3;
   EXPECT_TRUE(absl::IsDataLoss(RowFile::InMemory(bytes, {}).status()));
   EXPECT_TRUE(absl::IsFailedPrecondition(RowFile::InMemory(WithMendedFooter(bytes), {}).status()));
 }
@@ -66,7 +74,7 @@ void ChangeFileByte(size_t at, runtime::Random* random, std::string* bytes) {
   byte = static_cast<char>(changed[random->Next() % 5]);
 }
 
-TEST(RowFileDamage, AForgedBlockIsRefusedOrConsistent) {
+TEST_P(RowFileDamage, AForgedBlockIsRefusedOrConsistent) {
   const BlockBytes good = UnsealedBlock(*MustOpenRowFile(SampleRowFile(24)), 0);
   runtime::Random random(1);
   size_t refused = 0;
@@ -84,7 +92,7 @@ TEST(RowFileDamage, AForgedBlockIsRefusedOrConsistent) {
   EXPECT_GT(std::min({refused, failed, passed}), tests::Trials(300));
 }
 
-TEST(RowFileDamage, AForgedIndexIsRefusedOrHarmless) {
+TEST_P(RowFileDamage, AForgedIndexIsRefusedOrHarmless) {
   const std::string good = SampleRowFile(6);
   const size_t index_bytes =
       *FileIndexBytes(good.substr(good.size() - kRowFileFooterBytes), good.size());

@@ -3,10 +3,12 @@
 #define TESTS_STORAGE_ROW_FILE_RIG_H_
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,8 +28,11 @@ namespace storage {
 
 using FileRows = std::map<std::string, FileRow>;
 
-inline std::string BuildRowFile(const FileRows& rows, RowFileBuilder::Options options) {
-  RowFileBuilder builder(options);
+inline constexpr std::array kFileFormats = {FileFormat::kWholeBlocks, FileFormat::kPages};
+
+inline std::string BuildRowFile(const FileRows& rows, RowFileBuilder::Options options,
+                                FileFormat format = FileFormat::kPages) {
+  RowFileBuilder builder(options, {.format = format});
   for (const auto& [key, row] : rows) CHECK(builder.Add(key, row.value, row.timestamp).ok());
   return builder.Finish();
 }
@@ -60,7 +65,7 @@ inline absl::Status ReadAllLists(const SectionOutline& section, const BlockBody&
   std::vector<absl::string_view> strings(section.rows);
   for (size_t offset = 0; offset < std::min<size_t>(section.keys.pattern().size(), 40); ++offset) {
     if (!section.keys.HasWindow(offset)) continue;
-    section.keys.ReadWindows(body, offset, 0, numbers.data());
+    RETURN_IF_ERROR(section.keys.ReadWindows(body, offset, 0, numbers.data()));
     const auto [low, high] = section.keys.WindowBounds(offset);
     for (const int64_t window : numbers)
       CHECK(!verified ||
@@ -70,7 +75,7 @@ inline absl::Status ReadAllLists(const SectionOutline& section, const BlockBody&
     RETURN_IF_ERROR(column.ReadForms(body, forms.data()));
     if (column.strings) RETURN_IF_ERROR(column.strings->ReadAll(body, strings.data()));
     if (!column.numbers) continue;
-    column.numbers->ReadAll(body, numbers.data());
+    RETURN_IF_ERROR(column.numbers->ReadAll(body, numbers.data()));
     for (const int64_t number : numbers)
       CHECK(!verified || (number >= column.numbers->min() && number <= column.numbers->max()));
   }
@@ -102,6 +107,7 @@ inline bool ReadInEveryWay(const RowFile& file) {
     CHECK(!succeeds(it.status()) || (it.valid() && it.key() >= key));
     it.SeekBefore(key);
     CHECK(!succeeds(it.status()) || !it.valid() || it.key() < key);
+    succeeds(file.ReadStoredBlock(i).status());
     const auto block = file.ReadBlock(i, BlockCaching::kLeave);
     if (!succeeds(block.status())) continue;
     for (const SectionOutline& section : (*block)->outline().sections())
@@ -112,9 +118,47 @@ inline bool ReadInEveryWay(const RowFile& file) {
 
 // The bytes of a block, without its checksums.
 inline BlockBytes UnsealedBlock(const RowFile& file, size_t number) {
-  const std::shared_ptr<const RowBlock> block = *file.ReadBlock(number, BlockCaching::kLeave);
-  const absl::string_view head = block->outline().head();
-  return {std::string(head.substr(0, head.size() - 8)), std::string(block->body().bytes())};
+  BlockBytes block = *file.ReadStoredBlock(number);
+  const size_t pages = (*file.ReadOutline(number, BlockCaching::kLeave))->layout().pages.size();
+  block.head.resize(block.head.size() - (4 * (pages + 1)));
+  return block;
+}
+
+// Fetches pages from a body in memory. Both arguments must outlive the result.
+inline BlockBody::Fetch FetchFrom(const BodyLayout& layout, const std::string& body) {
+  return [&layout, &body](size_t first, absl::Span<PagePtr> pages) -> absl::Status {
+    for (size_t i = 0; i < pages.size(); ++i) {
+      if (pages[i] != nullptr) continue;
+      const PageEntry& page = layout.pages[first + i];
+      const std::string stored = body.substr(page.bytes.offset, page.bytes.stored);
+      ASSIGN_OR_RETURN(pages[i], Page::Make(page, stored, layout.slices));
+    }
+    return absl::OkStatus();
+  };
+}
+
+// Returns a file that has only this sealed block.
+inline absl::StatusOr<std::shared_ptr<const RowFile>> FileOfBlock(const BlockBytes& bytes) {
+  ASSIGN_OR_RETURN(const auto outline, BlockOutline::Parse(bytes.head));
+  ASSIGN_OR_RETURN(
+      const auto block,
+      RowBlock::Open(outline, FetchFrom(outline->layout(), bytes.body), kNoTimestamp, nullptr));
+  std::string first;
+  std::string last;
+  const std::optional<PackedIntegers>& times = outline->timestamps();
+  BlockEntry entry = {.oldest = times ? runtime::Timestamp(times->min()) : kNoTimestamp,
+                      .newest = times ? runtime::Timestamp(times->max()) : kNoTimestamp,
+                      .rows = outline->rows(),
+                      .row_bytes = outline->row_bytes(),
+                      .head_bytes = bytes.head.size(),
+                      .body_bytes = bytes.body.size(),
+                      .checksum = outline->head_checksum()};
+  ASSIGN_OR_RETURN(entry.first_key, block->ReadKey(0, &first));
+  ASSIGN_OR_RETURN(entry.last_key, block->ReadKey(block->rows() - 1, &last));
+  std::string index;
+  AppendBlockEntry(entry, &index);
+  FinishFileIndex({.format = outline->layout().format}, &index);
+  return RowFile::InMemory(bytes.head + bytes.body + index, {});
 }
 
 // Makes a file of a block that may be malformed. The body gets the size that the head asks for, and
@@ -128,12 +172,9 @@ inline std::shared_ptr<const RowFile> ForgeRowFile(BlockBytes block) {
   SealBlock(&trial);
   const auto outline = BlockOutline::Parse(trial.head);
   if (refused(outline.status())) return nullptr;
-  block.body.resize((*outline)->body_bytes());
+  block.body.resize((*outline)->layout().bytes);
   SealBlock(&block);
-  const auto opened = RowBlock::Open(*BlockOutline::Parse(block.head), block.body, kNoTimestamp);
-  RowFileBuilder builder({});
-  if (refused(opened.status()) || refused(builder.AddBlock(**opened))) return nullptr;
-  const auto file = RowFile::InMemory(builder.Finish(), {});
+  const auto file = FileOfBlock(block);
   return refused(file.status()) ? nullptr : *file;
 }
 

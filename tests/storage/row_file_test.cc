@@ -12,6 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "runtime/base/random.h"
+#include "runtime/base/threshold.h"
+#include "storage/files/block_writer.h"
 #include "storage/files/key_filter.h"
 #include "tests/storage/row_file_rig.h"
 #include "tests/trials.h"
@@ -94,8 +96,10 @@ TEST(RowFile, AnyRowsComeBackWhateverTheCutterSays) {
     const FileRows rows = RandomFileRows(&random);
     const WildCutter wild(&random);
     const RowCutter* const cutters[] = {nullptr, &wild, &wild, &kLetterCutter};
+    const runtime::SmallThresholds small_pages(random.Next());
     const auto file = MustOpenRowFile(
-        BuildRowFile(rows, {.cutter = cutters[seed % 4], .block_rows = 1 + (random.Next() % 100)}),
+        BuildRowFile(rows, {.cutter = cutters[seed % 4], .block_rows = 1 + (random.Next() % 100)},
+                     seed % 3 == 0 ? FileFormat::kWholeBlocks : FileFormat::kPages),
         {.cache = std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(200'000))});
     ASSERT_TRUE(ReadInEveryWay(*file));
     ASSERT_TRUE(*ScanRowFile(*file) == rows);
@@ -108,6 +112,30 @@ TEST(RowFile, AnyRowsComeBackWhateverTheCutterSays) {
   }
 }
 
+void ExpectIntegersComeBack(const std::vector<int64_t>& integers, FileFormat format,
+                            bool take_no_space) {
+  BlockWriter writer(format);
+  AppendVarint(integers.size(), writer.head());
+  writer.BeginGroup(BlockWriter::Use::kValues, integers.size());
+  PackedIntegers::Pack(integers, &writer);
+  BlockBytes bytes = writer.Finish();
+  SealBlock(&bytes);
+  HeadReader head(absl::string_view(bytes.head).substr(0, bytes.head.size() - 4));
+  const PackedIntegers packed(head.TakeCount(1, kBlockRowsMax), &head);
+  const BodyLayout layout = head.TakeLayout();
+  ASSERT_TRUE(head.ok() && head.at_end() && layout.bytes == bytes.body.size());
+  if (take_no_space) EXPECT_EQ(bytes.body, "");
+  const BlockBody body(layout.pages.size(), FetchFrom(layout, bytes.body));
+  std::vector<int64_t> back(integers.size());
+  for (size_t i = 0; i < back.size(); ++i) ASSERT_TRUE(packed.At(body, i, &back[i]));
+  ASSERT_EQ(back, integers);
+  std::ranges::fill(back, 0);
+  ASSERT_TRUE(packed.ReadAll(body, back.data()).ok());
+  ASSERT_EQ(back, integers);
+  EXPECT_EQ(packed.min(), *std::ranges::min_element(integers));
+  EXPECT_EQ(packed.max(), *std::ranges::max_element(integers));
+}
+
 TEST(RowFile, IntegersOfEveryWidthAndSlopeComeBack) {
   runtime::Random random(1);
   for (int bits = 0; bits <= 64; ++bits) {
@@ -118,17 +146,9 @@ TEST(RowFile, IntegersOfEveryWidthAndSlopeComeBack) {
         const uint64_t noise = bits == 0 ? 0 : random.Next() >> (64 - bits);
         integers[i] = static_cast<int64_t>(start + (step * i) + noise);
       }
-      BlockBytes bytes;
-      PackedIntegers::Pack(integers, &bytes);
-      HeadReader head(bytes.head);
-      const PackedIntegers packed(integers.size(), &head);
-      ASSERT_TRUE(head.ok() && head.at_end() && head.body_bytes() == bytes.body.size());
-      if (bits == 0) EXPECT_EQ(bytes.body, "");
-      std::vector<int64_t> back(integers.size());
-      packed.ReadAll(BlockBody(bytes.body, {}), back.data());
-      ASSERT_EQ(back, integers);
-      EXPECT_EQ(packed.min(), *std::ranges::min_element(integers));
-      EXPECT_EQ(packed.max(), *std::ranges::max_element(integers));
+      const runtime::SmallThresholds small_pages(random.Next());
+      for (const FileFormat format : kFileFormats)
+        ExpectIntegersComeBack(integers, format, bits == 0);
     }
   }
 }
@@ -138,9 +158,11 @@ TEST(RowFile, TakesTheLargestRowsAndRefusesLargerOnes) {
   FileRows rows = {{"", {Timestamp(1), half + half}}, {half + half, {Timestamp(2), ""}}};
   // These keys differ so little that only their whole size ends a block.
   for (char last = 'a'; last < 'u'; ++last) rows[half + last] = {Timestamp(3), "v"};
-  const auto file = MustOpenRowFile(BuildRowFile(rows, {}));
-  EXPECT_TRUE(file->Verify().ok());
-  EXPECT_TRUE(*ScanRowFile(*file) == rows);
+  for (const FileFormat format : kFileFormats) {
+    const auto file = MustOpenRowFile(BuildRowFile(rows, {}, format));
+    EXPECT_TRUE(file->Verify().ok());
+    EXPECT_TRUE(*ScanRowFile(*file) == rows);
+  }
 
   RowFileBuilder builder({});
   EXPECT_TRUE(absl::IsInvalidArgument(builder.Add("k", half + half)));
@@ -168,9 +190,11 @@ TEST(RowFile, RowsWithoutCommonColumnsStayWithinTheLimits) {
   for (size_t i = 0; i < 8; ++i)
     rows[absl::StrCat(i)] = {Timestamp(1), std::string(i == 7 ? 3000 : 2048, 'x')};
   const RaggedCutter cutter;
-  const auto file = MustOpenRowFile(BuildRowFile(rows, {.cutter = &cutter}));
-  EXPECT_GT(file->blocks().size(), 2);
-  EXPECT_TRUE(*ScanRowFile(*file) == rows);
+  for (const FileFormat format : kFileFormats) {
+    const auto file = MustOpenRowFile(BuildRowFile(rows, {.cutter = &cutter}, format));
+    EXPECT_GT(file->blocks().size(), 2);
+    EXPECT_TRUE(*ScanRowFile(*file) == rows);
+  }
 }
 
 TEST(RowFile, CopiedBlocksKeepTheirBytesAndTheirAdoption) {
@@ -178,16 +202,17 @@ TEST(RowFile, CopiedBlocksKeepTheirBytesAndTheirAdoption) {
   const auto adopted = MustOpenRowFile(BuildRowFile(loaded, {}), {.adopted = Timestamp(50)});
   FileRows rows = SampleFileRows();
   const auto folded = MustOpenRowFile(BuildRowFile(rows, {&kLetterCutter, 10}), {Timestamp(60)});
-  RowFileBuilder builder({});
-  const auto first = *adopted->ReadBlock(0, BlockCaching::kLeave);
-  ASSERT_TRUE(builder.AddBlock(*first).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(RowFileBuilder({}).AddBlock(*adopted, 0)))
+      << "another format";
+  RowFileBuilder builder({}, adopted->form());
+  ASSERT_TRUE(builder.AddBlock(*adopted, 0).ok());
   ASSERT_TRUE(builder.Add("c", "3").ok());
   std::string bytes;
   for (size_t i = 0; i < folded->blocks().size(); ++i) {
-    ASSERT_TRUE(builder.AddBlock(**folded->ReadBlock(i, BlockCaching::kLeave)).ok());
+    ASSERT_TRUE(builder.AddBlock(*folded, i).ok());
     bytes += builder.TakeBytes();
   }
-  EXPECT_TRUE(absl::IsInvalidArgument(builder.AddBlock(*first)));
+  EXPECT_TRUE(absl::IsInvalidArgument(builder.AddBlock(*adopted, 0)));
   bytes += builder.Finish();
   EXPECT_EQ(builder.bytes(), bytes.size());
 
@@ -212,12 +237,14 @@ class CountedRowFileSource final : public leveldb::RandomAccessFile {
     if (failing) return leveldb::Status::IOError("the disk");
     *result = {scratch, content.copy(scratch, size, std::min<size_t>(offset, content.size()))};
     bytes_read += result->size();
+    ++reads;
     return leveldb::Status::OK();
   }
 
   std::string content;
   bool failing = false;
   mutable std::atomic<size_t> bytes_read = 0;
+  mutable std::atomic<size_t> reads = 0;
 };
 
 // Ten blocks. A row has a number, one of three words, and a long text.
@@ -227,7 +254,8 @@ class LargeRowFile : public ::testing::Test {
 
   static std::string KeyAt(int i) { return absl::StrFormat("row%06d.", i); }
   static std::string MakeBytes() {
-    RowFileBuilder builder({.cutter = &kLetterCutter, .block_rows = kRows / 10});
+    RowFileBuilder builder({.cutter = &kLetterCutter, .block_rows = kRows / 10},
+                           {.format = FileFormat::kPages});
     for (int i = 0; i < kRows; ++i) {
       std::string value = "a1";
       AppendVarint(ToZigzag(i + (i % 7)), &value);
@@ -248,21 +276,109 @@ class LargeRowFile : public ::testing::Test {
   const std::shared_ptr<leveldb::Cache> cache_{leveldb::NewLRUCache(8 << 20)};
 };
 
-TEST_F(LargeRowFile, AReadUnpacksOnlyThePagesThatItNeeds) {
+TEST_F(LargeRowFile, AReadFetchesOnlyThePagesThatItNeeds) {
   EXPECT_LT(source_->content.size(), 10 * kRows);
   const auto block = *Open({})->ReadBlock(1, BlockCaching::kLeave);
   const SectionOutline& section = block->outline().sections().front();
+  source_->reads = 0;
   std::vector<int64_t> numbers(section.rows);
-  section.FindColumn('a')->numbers->ReadAll(block->body(), numbers.data());
+  ASSERT_TRUE(section.FindColumn('a')->numbers->ReadAll(block->body(), numbers.data()).ok());
   EXPECT_EQ(numbers[0], 503);
   EXPECT_EQ(section.FindColumn('b')->strings->entries(), 3);
   EXPECT_EQ(section.FindColumn('d'), nullptr);
-  EXPECT_EQ(block->body().CountUnpacked(), 0);
+  EXPECT_EQ(source_->reads.exchange(0), 1);
   std::string buffer;
   ASSERT_TRUE(block->ReadValue(300, &buffer).ok());
-  EXPECT_EQ(block->body().CountUnpacked(), 1);
-  ASSERT_TRUE(block->Verify().ok());
-  EXPECT_GT(block->body().CountUnpacked(), 2);
+  EXPECT_EQ(source_->reads.exchange(0), 2) << "the dictionary, and one page of the long text";
+  ASSERT_TRUE(block->ReadValue(301, &buffer).ok());
+  EXPECT_EQ(source_->reads, 0);
+}
+
+TEST_F(LargeRowFile, ABadPageFailsOnlyTheReadsThatNeedIt) {
+  const auto file = Open({.cache = cache_});
+  const BlockEntry& entry = file->blocks()[0];
+  source_->content[entry.head_bytes + entry.body_bytes - 1] ^= 1;
+  EXPECT_TRUE(file->Get(KeyAt(0))->has_value());
+  EXPECT_TRUE(absl::IsDataLoss(file->Get(KeyAt(499)).status()));
+  EXPECT_TRUE(absl::IsDataLoss(file->VerifyBlock(0)));
+  const auto failure = std::make_shared<absl::Status>();
+  const auto block = *file->ReadBlock(0, BlockCaching::kFill, nullptr, failure);
+  std::string buffer;
+  EXPECT_TRUE(block->ReadValue(0, &buffer).ok() && failure->ok());
+  EXPECT_EQ(block->ReadValue(499, &buffer).status(), file->VerifyBlock(0));
+  EXPECT_EQ(*failure, file->VerifyBlock(0));
+}
+
+// A file of rows with some numbers of 16 bits, and then one random text.
+class CostsOfReads {
+ public:
+  static constexpr size_t kRows = 2 * kBlockRowsMax;
+  struct Cost {
+    size_t bytes = 0;
+    size_t reads = 0;
+  };
+
+  CostsOfReads(int numbers, size_t text_bytes) {
+    runtime::Random random(1);
+    RowFileBuilder builder({.cutter = &kLetterCutter}, {.format = FileFormat::kPages});
+    for (size_t row = 0; row < kRows; ++row) {
+      std::string value;
+      for (int i = 1; i <= numbers; ++i)
+        AppendVarint(random.Next() >> 48, &value.append({static_cast<char>(i), '1'}));
+      value += "z5";
+      for (size_t i = 0; i < text_bytes; ++i)
+        value += static_cast<char>('0' + (random.Next() % 10));
+      CHECK(builder.Add(KeyAt(row), value).ok());
+    }
+    source_ = std::make_shared<CountedRowFileSource>(builder.Finish());
+    file_ = *RowFile::Open(source_, source_->content.size(), {});
+    TakeCost();
+  }
+
+  const RowFile& file() const { return *file_; }
+  Cost OfLookup() {
+    CHECK(file_->Get(KeyAt(1000))->has_value());
+    return TakeCost();
+  }
+  Cost OfScanOfOneColumn() {
+    std::vector<int64_t> numbers(kBlockRowsMax);
+    for (size_t i = 0; i < file_->blocks().size(); ++i) {
+      const auto block = *file_->ReadBlock(i, BlockCaching::kLeave);
+      const ColumnOutline& column = block->outline().sections().front().columns.front();
+      CHECK(column.numbers->ReadAll(block->body(), numbers.data()).ok());
+    }
+    return TakeCost();
+  }
+
+ private:
+  static std::string KeyAt(size_t row) {
+    return {'k', static_cast<char>(row >> 8), static_cast<char>(row), 0};
+  }
+  Cost TakeCost() { return {source_->bytes_read.exchange(0), source_->reads.exchange(0)}; }
+
+  std::shared_ptr<CountedRowFileSource> source_;
+  std::shared_ptr<const RowFile> file_;
+};
+
+TEST(RowFile, ALookupAndAScanOfOneColumnReadLittleAtAnyWidth) {
+  struct Case {
+    int numbers;
+    size_t text_bytes;
+    CostsOfReads::Cost lookup;
+    size_t scanned_bytes_of_row;
+  };
+  for (const Case& most : {Case{1, 180, {10'000, 3}, 5}, Case{32, 700, {26'000, 6}, 22},
+                           Case{100, 100, {24'000, 6}, 56}}) {
+    SCOPED_TRACE(most.numbers);
+    CostsOfReads costs(most.numbers, most.text_bytes);
+    EXPECT_EQ(costs.file().blocks().size(), 2);
+    const CostsOfReads::Cost lookup = costs.OfLookup();
+    EXPECT_LE(lookup.bytes, most.lookup.bytes);
+    EXPECT_LE(lookup.reads, most.lookup.reads);
+    const CostsOfReads::Cost scan = costs.OfScanOfOneColumn();
+    EXPECT_LE(scan.bytes, most.scanned_bytes_of_row * CostsOfReads::kRows);
+    EXPECT_EQ(scan.reads, 4) << "the head and one run of pages, for each block";
+  }
 }
 
 TEST_F(LargeRowFile, BoundsAndTheFilterNeedOnlyTheHead) {
@@ -293,9 +409,8 @@ TEST_F(LargeRowFile, LookupsFillTheCacheAndLongScansDoNot) {
   ASSERT_TRUE(file->Get(KeyAt(1), BlockCaching::kLeave)->has_value());
   EXPECT_EQ(cache_->TotalCharge(), 0);
   ASSERT_EQ(ScanRowFile(*file)->size(), kRows);
-  const size_t one_block = (*file->ReadBlock(0, BlockCaching::kLeave))->MemoryBytes();
-  EXPECT_GT(one_block, 500 * 40) << "the charge includes the unpacked pages";
-  EXPECT_LT(cache_->TotalCharge(), 3 * one_block);
+  EXPECT_GT(cache_->TotalCharge(), 2 * 500 * 40) << "the charge is that of unpacked pages";
+  EXPECT_LT(cache_->TotalCharge(), 3 * file->blocks()[0].row_bytes);
 
   ASSERT_TRUE(file->Get(KeyAt(4000))->has_value());
   const auto again = Open(options);
@@ -358,8 +473,44 @@ TEST(RowFile, ReadsAFileOfFormat1) {
   const auto block = *file->ReadBlock(0, BlockCaching::kLeave);
   ASSERT_TRUE(block->Verify().ok());
   EXPECT_EQ(block->outline().sections().size(), 2);
-  EXPECT_EQ(block->body().CountUnpacked(), 1);
+  EXPECT_EQ(std::ranges::count_if(block->outline().layout().slices, &StoredBytes::compressed), 1);
   EXPECT_TRUE(block->outline().sections()[0].FindColumn('d')->strings->has_dictionary());
+}
+
+// The same holds for these.
+TEST(RowFile, ReadsAFileOfFormat2) {
+  const std::string bytes = absl::HexStringToBytes(
+      "0008060119190b01171706011a1a04028601860128280801fe04240701030303011a1a07018d018d01160001"
+      "020202010303030303030104040501060601070718f90b40a0100006004112430a8030c0892ea203a4210642"
+      "0811140c020224080b103200008c008c020208821a1902c4409803021e0a46020520a3f7587900c272000342"
+      "0108d00f910480c00b870202010001000014056b0000000103020201050060aec302310301020042a8de0101"
+      "030200020000000001802000056102000261300102613101000100000cbf3e88a401ead0a804e92562020000"
+      "0202623201000100002c08fcffffffffff030000630103026333f8f201051516000064010402643402010001"
+      "000000000480800200650105026535000600c204f89a0f6b04056b000000f003020201040a64aad5101b0301"
+      "001e36808009000100000000000000000000056101010261310000d08c018080b81700620200000202623201"
+      "000100002e80808004808080feffff0f0000630103026333f8f201001709ffbf011264010402643401000000"
+      "000000000000006501050265350003005d80c00f0b8cd054cf13edf8a80ef10e381c22de466378ae178b018e"
+      "3d543c93bbf842c460e14d87f1f83e0de618846e5a48382a1e140c0602000002060c141e2a38485a6e840303"
+      "0702032008826d6d6d6576656e6f64646d6d6f64640d050599be850e11018c418a71915e0d1568b1d6ab2491"
+      "441249021802580a026ebb754952bb2445007076fed62a2b265c71818d6e5880b4b3b1fedd00000000000000"
+      "000000000c00000000c00300000000fc00000000c0ff00000000fc3f000000c0ff0f000000fcff030000c0ff"
+      "3f000000fcffff0000c0ffff3f0000fcffff0f00c0ffffff0000fcffffff00c0ffffffff004bb1d4dc790646"
+      "22c7a44a290106011603010db10a66df69970dfcffffff3fc0ffffffff03fcffffffffc3ffffffffffa1020b"
+      "0528b52ffd607e01d50000980fec04363b6a13831442000804d2489ac8de7a0100d154200c020ef001170e00"
+      "00000000000000000000000000fc3f00000000ffffff028801060c7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a"
+      "7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a"
+      "7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a"
+      "7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7a7ad007000000000000c903c603f8"
+      "3e0de618f90be8030000000000009104056b00000001076b00696d6d45f069736f6368726f77020000002b00"
+      "00000000000077b92d09");
+  const auto file = MustOpenRowFile(bytes);
+  EXPECT_EQ(file->form(), (FileForm{FileFormat::kPages, Timestamp(2000)}));
+  EXPECT_TRUE(ReadInEveryWay(*file));
+  EXPECT_TRUE(*ScanRowFile(*file) == SampleFileRows());
+  const auto outline = *file->ReadOutline(0, BlockCaching::kLeave);
+  const auto is_compressed = [](const PageEntry& page) { return page.bytes.compressed(); };
+  EXPECT_EQ(outline->layout().pages.size(), 9);
+  EXPECT_EQ(std::ranges::count_if(outline->layout().pages, is_compressed), 1);
 }
 
 }  // namespace

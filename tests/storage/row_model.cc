@@ -64,7 +64,7 @@ ModelBatch RandomFileBatch(runtime::Random* random, size_t value_bytes_max) {
 
 RowFileOptions TinyFileOptions(runtime::Random* random) {
   return {.block_rows = static_cast<size_t>(random->Uniform(1, 24)),
-          .overlap_max = static_cast<size_t>(random->Uniform(1, 6)),
+          .overlap_max = static_cast<size_t>(random->Uniform(1, 8)),
           .open_max = random->Chance(0.5) ? 1u : 1000u,
           .folds = random->Chance(0.8),
           .cold_after = runtime::Duration(random->Uniform(0, 30)),
@@ -77,7 +77,8 @@ Timestamp TimestampOfBatch(uint64_t number) { return Timestamp(static_cast<int64
 
 ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group, StoreEpoch epoch) {
   ApplyBatch apply(epoch);
-  RowFileBuilder file({.block_rows = std::max<size_t>(batch.block_rows, 1)});
+  const FileFormat format = number % 3 == 0 ? FileFormat::kWholeBlocks : FileFormat::kPages;
+  RowFileBuilder file({.block_rows = std::max<size_t>(batch.block_rows, 1)}, {.format = format});
   for (const auto& [key, value] : batch.rows) {
     if (value.has_value() && batch.block_rows > 0) {
       CHECK(file.Add(key, *value).ok());
@@ -172,11 +173,15 @@ class BlockRows final : public BlockVisitor {
   bool Wants(const BlockOutline&) override { return !skips_ || random_.Chance(0.5); }
   bool Take(const std::shared_ptr<const RowBlock>& block,
             absl::Span<const uint16_t> taken) override {
-    std::string key;
-    std::string value;
+    std::string key_buffer;
+    std::string value_buffer;
     for (const uint16_t row : taken) {
-      rows.push_back({Key(block->ReadKey(row, &key).value()), block->TimestampOf(row),
-                      std::string(block->ReadValue(row, &value).value())});
+      const auto key = block->ReadKey(row, &key_buffer);
+      const auto timestamp = block->ReadTimestamp(row);
+      const auto value = block->ReadValue(row, &value_buffer);
+      // The scan must report the error.
+      if (key.ok() && timestamp.ok() && value.ok())
+        rows.push_back({Key(*key), *timestamp, std::string(*value)});
     }
     return random_.Chance(0.9);
   }
@@ -203,6 +208,7 @@ absl::StatusOr<std::string> DifferenceOfBlocks(View* view, ScanRequest request,
     request.range = *rest;
     const auto before = static_cast<ptrdiff_t>(found.rows.size());
     ASSIGN_OR_RETURN(const ScanResult result, VisitBlocks(view, request, order, &found, keep));
+    RETURN_IF_ERROR(found.CheckBlocks(view));
     if (found.rows.size() - before > request.rows_max) return "a page of blocks is too long";
     if (order == BlockOrder::kByBlock && request.order == ScanOrder::kForward) {
       std::ranges::sort(found.rows.begin() + before, found.rows.end(), {}, &Row::key);

@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_format.h"
 #include "storage/files/row_file_builder.h"
 #include "storage/store/database.h"
 #include "storage/store/extents/row_files.h"
@@ -18,89 +16,13 @@
 #include "storage/store/snapshots/range_snapshot.h"
 #include "storage/store/upkeep/range_survey.h"
 #include "tests/storage/row_model.h"
-#include "tests/storage/store_rig.h"
+#include "tests/storage/store_files_rig.h"
 
 namespace storage {
 namespace {
 
 using runtime::Timestamp;
 using namespace std::chrono_literals;
-
-class StoreFilesTest : public testing::Test {
- protected:
-  static constexpr Timestamp kLater{1'000'000};
-
-  StoreFilesTest() : rig_(1) {
-    rig_.options().write_buffer_bytes = 1 << 20;
-    rig_.options().files = {.block_rows = 100,
-                            .overlap_max = 3,
-                            .folds = true,
-                            .cold_after = 100ns,
-                            .overdue_after = 10us,
-                            .fold_bytes_min = 2000,
-                            .fold_bytes = 64'000};
-    Open();
-  }
-
-  void Open() {
-    rig_.world().level().Set(runtime::Level::k3);
-    ASSERT_TRUE(rig_.Open().ok());
-  }
-  static Key KeyOf(int row) { return absl::StrFormat("%06d", row); }
-  static std::string FileOf(int from, int to, int step = 1) {
-    RowFileBuilder builder({.block_rows = 100});
-    for (int row = from; row < to; row += step) CHECK(builder.Add(KeyOf(row), "from a file").ok());
-    return builder.Finish();
-  }
-  absl::Status Adopt(int from, int to, int64_t at, int step = 1) {
-    ApplyBatch batch = rig_.NewBatch();
-    CHECK(batch.AdoptFile(FileOf(from, to, step), Timestamp(at)).ok());
-    batch.SetApplied(StoreRig::kGroup, "applied");
-    return rig_.Write(std::move(batch));
-  }
-  // An empty value deletes the rows.
-  void Put(int from, int to, int64_t at, const std::string& value = "from LevelDB") {
-    ApplyBatch batch = rig_.NewBatch();
-    for (int row = from; row < to; ++row) {
-      if (value.empty()) batch.Delete(KeyOf(row), Timestamp(at));
-      if (!value.empty()) batch.Put(KeyOf(row), Timestamp(at), value);
-    }
-    ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
-  }
-  // Returns the number of rows that were written to files.
-  uint64_t CollectAndFold(int64_t horizon, Timestamp now = kLater) {
-    CHECK(rig_.RunSteps([&](std::string resume) {
-                return rig_.store().CollectGarbage(StoreRig::kGroup, {}, Timestamp(horizon),
-                                                   std::move(resume));
-              })
-              .ok());
-    const uint64_t folded = rig_.Fold({}, Timestamp(horizon), now).value();
-    rig_.RunFor(2s);
-    return folded;
-  }
-
-  int FilesOnDisk() {
-    return static_cast<int>(std::ranges::count_if(rig_.disk().Paths(), [](const std::string& path) {
-      return absl::EndsWith(path, ".rows");
-    }));
-  }
-  int EntriesInLevelDb() {
-    View view = rig_.NewView();
-    leveldb::Iterator* const it = view.leveldb_iterator(View::Caching::kLeave).value();
-    int count = 0;
-    for (it->Seek(StoredData({}).start); it->Valid(); it->Next()) ++count;
-    return count;
-  }
-  size_t Rows(Timestamp at = Timestamp::Max(), GroupId group = StoreRig::kGroup) {
-    View view = rig_.NewView(group);
-    return ScanAll(&view, {.range = {}, .at = at}).value().size();
-  }
-  std::string Format() {
-    return *(*rig_.store().database())->ReadRecord(nullptr, MetaKey("format")).value();
-  }
-
-  StoreRig rig_;
-};
 
 TEST_F(StoreFilesTest, TheFormatRisesWithTheFirstFile) {
   rig_.world().level().Set(runtime::Level::k2);
@@ -168,9 +90,10 @@ TEST_F(StoreFilesTest, AFullDiskRefusesTheFileAndKeepsNothingOfIt) {
 }
 
 TEST_F(StoreFilesTest, ColdRowsAreFoldedOnceAndHotOnesNever) {
+  Put(0, 10'000, 5);
   Put(0, 10'000, 500);
   EXPECT_EQ(CollectAndFold(1, Timestamp(550)), 0u);
-  EXPECT_EQ(CollectAndFold(1), 10'000u);
+  EXPECT_EQ(CollectAndFold(500), 10'000u);
   const int files = FilesOnDisk();
   EXPECT_LE(EntriesInLevelDb(), 2 * files + 10'000 / 500);
   for (const int horizon : {1, 600, 100'000}) EXPECT_EQ(CollectAndFold(horizon), 0u);
@@ -360,20 +283,6 @@ TEST_F(StoreFilesTest, DroppingAnEmptyExtentKeepsTheOtherExtentsOfItsFile) {
   EXPECT_EQ(rig_.NewView().extents().all().size(), 2u);
   EXPECT_EQ(Rows(), 100u);
 }
-
-class CountedBlocks final : public BlockVisitor {
- public:
-  bool Wants(const BlockOutline&) override { return wants; }
-  bool Take(const std::shared_ptr<const RowBlock>&, absl::Span<const uint16_t> taken) override {
-    ++calls;
-    rows += taken.size();
-    return true;
-  }
-
-  bool wants = true;
-  int calls = 0;
-  size_t rows = 0;
-};
 
 TEST_F(StoreFilesTest, AScanTakesWholeBlocksAroundAFewChanges) {
   ASSERT_TRUE(Adopt(0, 1000, 5).ok());

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/random.h"
 #include "runtime/tasks/sleep.h"
+#include "storage/store/extents/extent_set.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/walk_seeds.h"
@@ -27,6 +28,7 @@ class ModelRun {
   ModelRun(uint64_t seed, bool with_files) : rig_(seed), random_(seed), with_files_(with_files) {}
 
   uint64_t folded() const { return folded_; }
+  bool had_history() const { return had_history_; }
 
   std::string Run(int crashes) {
     for (int crash = 0; crash < crashes; ++crash) {
@@ -36,7 +38,7 @@ class ModelRun {
         rig_.RunFor(random_.Uniform(0ns, 2ms));
         rig_.Crash();
       }
-      rig_.world().level().Set(runtime::Level::k3);
+      rig_.world().level().Set(random_.Chance(0.25) ? runtime::Level::k3 : runtime::Level::k4);
       if (const absl::Status opened = rig_.Open(); !opened.ok()) return opened.ToString();
       std::string wrong = CheckRecovered();
       for (int step = 0; wrong.empty() && step < 60; ++step) wrong = Step();
@@ -77,6 +79,8 @@ class ModelRun {
   }
 
   std::string Compare(View* view, const RowModel& model) {
+    for (const auto& extent : view->extents().all())
+      had_history_ = had_history_ || extent->file->form.is_history();
     const absl::StatusOr<std::string> different = Difference(view, model, &random_);
     return different.ok() ? *different : different.status().ToString();
   }
@@ -174,6 +178,7 @@ class ModelRun {
   runtime::Random random_;
   const bool with_files_;
   uint64_t folded_ = 0;
+  bool had_history_ = false;
   std::vector<ModelBatch> batches_;  // All batches that may have been written.
   RowModel model_;                   // The result of the batches known to be written.
   uint64_t synced_ = 0;
@@ -193,13 +198,16 @@ INSTANTIATE_TEST_SUITE_P(Seeds, StoreModelTest, testing::Range<uint64_t>(0, 8));
 
 TEST(RowFilesWalkTest, NoReadDependsOnWhereARowLies) {
   uint64_t folded = 0;
-  tests::WalkSeeds(4, [&folded](uint64_t seed) {
+  bool had_history = false;
+  tests::WalkSeeds(4, [&](uint64_t seed) {
     ModelRun run(seed, /*with_files=*/true);
     const std::string wrong = run.Run(6);
     folded += run.folded();
+    had_history = had_history || run.had_history();
     return wrong.empty() ? wrong : "PX-FILES: " + wrong;
   });
   EXPECT_GT(folded, 0u);
+  EXPECT_TRUE(had_history);
 }
 
 }  // namespace

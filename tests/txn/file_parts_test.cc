@@ -40,7 +40,7 @@ Key NumberedKey(absl::string_view index, int number) {
 std::string FilePartOf(const std::vector<Key>& keys) {
   std::string records;
   for (const Key& key : keys) AppendPartRecord({PartRecord::Kind::kRow, key, "file"}, &records);
-  return *MakeFilePart(records, {.block_rows = 100});
+  return *MakeFilePart(records, {.block_rows = 100}, storage::FileFormat::kPages);
 }
 
 std::vector<KeyRange> RangesOfFiles(const storage::View& view) {
@@ -143,6 +143,9 @@ TEST(CheckOfParts, RefusesEveryDamagedFileAndOneWithTimestampsOrWithoutRows) {
   storage::RowFileBuilder stamped({});
   ASSERT_TRUE(stamped.Add("c", "row", Timestamp(5)).ok());
   EXPECT_FALSE(CheckPart(part.front() + stamped.Finish()).ok());
+  storage::RowFileBuilder history({}, {storage::FileFormat::kPages, Timestamp(5)});
+  ASSERT_TRUE(history.Add("c", "row").ok());
+  EXPECT_FALSE(CheckPart(part.front() + history.Finish()).ok());
   EXPECT_FALSE(CheckPart(FilePartOf({})).ok());
 }
 

@@ -13,6 +13,8 @@
 
 #include "absl/strings/str_format.h"
 #include "storage/files/row_file_builder.h"
+#include "storage/store/database.h"
+#include "storage/store/extents/row_files.h"
 #include "tests/storage/store_rig.h"
 
 namespace txn {
@@ -61,9 +63,9 @@ struct CopyRows final : RowProgram {
 class ProgramPages : public testing::Test {
  protected:
   ProgramPages() {
-    rig_.world().level().Set(runtime::Level::k3);
+    rig_.world().level().Set(runtime::Level::k4);
     CHECK(rig_.Open().ok());
-    storage::RowFileBuilder builder({.block_rows = 100});
+    storage::RowFileBuilder builder({.block_rows = 100}, {.format = storage::FileFormat::kPages});
     storage::ApplyBatch batch = rig_.NewBatch();
     for (int row = 0; row < 1000; ++row) CHECK(builder.Add(KeyOf(row), "file").ok());
     CHECK(batch.AdoptFile(builder.Finish(), runtime::Timestamp(10)).ok());
@@ -108,6 +110,40 @@ TEST_F(ProgramPages, KeepToTheLimitOfRows) {
   EXPECT_THAT(Pages(430), ElementsAre(430, 430, 190));
   program_.costly = true;
   EXPECT_THAT(Pages(430), ElementsAre(430, 430, 190));
+}
+
+// Reads the rows of a block only at its end, and ignores all errors.
+struct ReadsLate final : RowProgram {
+  struct Reader final : Pass {
+    void Add(absl::string_view, absl::string_view) override {}
+    void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
+                  absl::Span<const uint16_t>) override {
+      blocks.push_back(block);
+    }
+    std::vector<ScannedRow> Finish() override {
+      std::string buffer;
+      for (const auto& block : blocks) block->ReadValue(0, &buffer).IgnoreError();
+      return {};
+    }
+
+    std::vector<std::shared_ptr<const storage::RowBlock>> blocks;
+  };
+
+  std::unique_ptr<Pass> Begin() const override { return std::make_unique<Reader>(); }
+  std::string ToBytes() const override { return {}; }
+};
+
+TEST_F(ProgramPages, ReportAPageThatTheProgramCouldNotRead) {
+  storage::View view = rig_.NewView();
+  const storage::FileOpener& opener = view.database().row_files().opener();
+  const storage::StoredFile& stored = *view.extents().all().front()->file;
+  // The last byte of a block is one of its values.
+  const uint64_t end_of_block = opener.Open(stored).value()->blocks()[5].offset;
+  ASSERT_TRUE(rig_.disk().FlipBit(opener.PathOf(stored.number), (8 * end_of_block) - 1));
+  const ReadsLate program;
+  ProgramPage page(&program, {.range = {}, .at = runtime::Timestamp(99)}, &rig_.world().loop(0));
+  EXPECT_TRUE(absl::IsDataLoss(page.RunOn(&view, [](auto, auto, auto) {}).status()));
+  EXPECT_TRUE(absl::IsDataLoss(view.Get(KeyOf(450), runtime::Timestamp(99)).status()));
 }
 
 TEST_F(ProgramPages, AreLargeOnlyOverFiles) {

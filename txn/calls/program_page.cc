@@ -46,6 +46,13 @@ absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(const storage::ScanResult
 }
 
 absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(storage::View* view, Watcher watch) {
+  absl::StatusOr<storage::ScanResult> result = RunOnParts(view, watch);
+  // The program may have taken a page that it could not read for an error of its own.
+  RETURN_IF_ERROR(CheckBlocks(view));
+  return result;
+}
+
+absl::StatusOr<storage::ScanResult> ProgramPage::RunOnParts(storage::View* view, Watcher watch) {
   std::vector<KeyRange> parts = request_.order == storage::ScanOrder::kForward
                                     ? program_.PartsOf(request_.range)
                                     : std::vector<KeyRange>{request_.range};

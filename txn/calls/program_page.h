@@ -40,6 +40,7 @@ class ProgramPage : private storage::BlockVisitor {
   bool Wants(const storage::BlockOutline& outline) override;
   bool Take(const std::shared_ptr<const storage::RowBlock>& block,
             absl::Span<const uint16_t> rows) override;
+  absl::StatusOr<storage::ScanResult> RunOnParts(storage::View* view, Watcher watch);
   // Returns what is left of the whole request, if the page ends within this part of it.
   absl::StatusOr<std::optional<KeyRange>> Visit(storage::View* view, KeyRange part, Watcher watch);
   // These two return whether the page goes on.

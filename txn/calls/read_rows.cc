@@ -66,6 +66,9 @@ class RowReader {
     for (size_t i = 0; i < wanted_.get.size(); ++i) {
       if (!machine->GetCached(wanted_.get[i], read_.at(), &found_.cells[i])) missed_.push_back(i);
     }
+    // The keys of an index scan come in any order. Sorted, they pass each block and page once.
+    std::ranges::sort(missed_,
+                      [this](size_t a, size_t b) { return wanted_.get[a] < wanted_.get[b]; });
     if (fills_since_ && missed_.size() <= kKeysWithNeighboursMax) {
       for (const size_t i : missed_) PlanNeighbours(*machine, wanted_.get[i]);
     }
@@ -209,7 +212,7 @@ class RowReader {
   const RowsWanted wanted_;
   const std::optional<Timestamp> fills_since_;
   RowsFound found_;
-  std::vector<size_t> missed_;  // The positions of the keys that the cache lacks.
+  std::vector<size_t> missed_;  // The positions of the keys that the cache lacks, by key.
   size_t fetched_ = 0;          // How many of them have been read.
   std::vector<KeyRange> gaps_;
   std::vector<Neighbours> neighbours_;

@@ -80,9 +80,9 @@ absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part) {
   return records;
 }
 
-absl::StatusOr<std::string> MakeFilePart(absl::string_view records,
-                                         storage::BuilderOptions options) {
-  storage::RowFileBuilder builder(options);
+absl::StatusOr<std::string> MakeFilePart(absl::string_view records, storage::BuilderOptions options,
+                                         storage::FileFormat format) {
+  storage::RowFileBuilder builder(options, {.format = format});
   for (storage::Decoder decoder(records); !decoder.at_end();) {
     const PartRecord record = TakePartRecord(&decoder);
     RETURN_IF_ERROR(builder.Add(record.key, record.value));
@@ -116,6 +116,7 @@ absl::Status CheckPart(absl::string_view part) {
     return absl::DataLossError("a staged file has timestamps of its own");
   }
   ASSIGN_OR_RETURN(const auto opened, OpenFileOfPart(*file));
+  if (opened->form().is_history()) return absl::DataLossError("a staged file is a history file");
   return opened->Verify();
 }
 

@@ -17,6 +17,7 @@
 #include "runtime/base/time.h"
 #include "storage/coding.h"
 #include "storage/files/builder_options.h"
+#include "storage/files/file_form.h"
 #include "storage/key_range.h"
 #include "storage/store/apply_batch.h"
 #include "txn/kernel/prepared_table.h"
@@ -52,8 +53,9 @@ size_t AppendPartRecord(const PartRecord& record, std::string* part);
 absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part);
 
 // Returns the part that is a file of these records, which must be rows in ascending order.
-absl::StatusOr<std::string> MakeFilePart(absl::string_view records,
-                                         storage::BuilderOptions options);
+absl::StatusOr<std::string> MakeFilePart(
+    absl::string_view records, storage::BuilderOptions options,
+    storage::FileFormat format = storage::FileFormat::kWholeBlocks);
 // Returns nullopt if the part is a list of records.
 std::optional<absl::string_view> FileOfPart(absl::string_view part);
 // Calls `visit` with the key and the value of each row of such a file.

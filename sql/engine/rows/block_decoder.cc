@@ -225,7 +225,7 @@ absl::Status BlockDecoder::Select(const RowBlock& block, const SectionOutline& s
   std::string buffer;
   for (size_t i = 0; i < section.rows; ++i) {
     absl::string_view key;
-    if (!section.keys.At(block.body(), i, &buffer, &key)) return storage::MalformedBlock();
+    if (!section.keys.At(block.body(), i, &buffer, &key)) return block.body().Error();
     if (codec_.Has(key)) positions->push_back(static_cast<uint16_t>(i));
   }
   return absl::OkStatus();
@@ -320,9 +320,9 @@ absl::Status BlockDecoder::ReadNumbers(const RowBlock& block, const SectionOutli
   const Source source = FindSource(section, column);
   CHECK(source.shape.kind < ColumnShape::Kind::kStrings) << "the column has no numbers";
   if (source.window) {
-    section.keys.ReadWindows(block.body(), *source.window, source.flip, numbers);
+    RETURN_IF_ERROR(section.keys.ReadWindows(block.body(), *source.window, source.flip, numbers));
   } else if (source.stored != nullptr && source.stored->numbers) {
-    source.stored->numbers->ReadAll(block.body(), numbers);
+    RETURN_IF_ERROR(source.stored->numbers->ReadAll(block.body(), numbers));
   }
   return FillUnlisted(block, section.rows, source.stored, source.meanings, &FormMeaning::number,
                       numbers, nulls);
@@ -378,8 +378,7 @@ absl::Status BlockDecoder::ReadDatumsOfRows(const RowBlock& block, const Section
   Row row;
   for (const uint16_t position : positions) {
     absl::string_view key;
-    if (!section.keys.At(block.body(), position, &key_buffer, &key))
-      return storage::MalformedBlock();
+    if (!section.keys.At(block.body(), position, &key_buffer, &key)) return block.body().Error();
     absl::string_view value(&value_format::kFormat, 1);
     if (in_values) {
       ASSIGN_OR_RETURN(value, block.ReadFields(section.columns, position, &value_buffer));

@@ -45,6 +45,9 @@ bool AppendUncut(const std::shared_ptr<const Extent>& extent,
   return true;
 }
 
+// It begins the record of a file of format 2. Any other begins with its number, which is not 0.
+constexpr char kPagedFileMark = 0;
+
 void AppendKeyRange(const KeyRange& range, std::string* bytes) {
   AppendBytes(range.start, bytes);
   AppendBytes(range.end, bytes);
@@ -63,7 +66,8 @@ StoredFile DescribeFile(const RowFile& file, runtime::Timestamp adopted) {
                     .adopted = adopted,
                     .oldest = runtime::Timestamp::Max(),
                     .newest = runtime::Timestamp::Min(),
-                    .keys = {Key(blocks.front().first_key), KeyAfter(blocks.back().last_key)}};
+                    .keys = {Key(blocks.front().first_key), KeyAfter(blocks.back().last_key)},
+                    .form = file.form()};
   for (const BlockEntry& block : blocks) {
     stored.oldest = std::min(stored.oldest, block.oldest);
     stored.newest = std::max(stored.newest, block.newest);
@@ -161,6 +165,10 @@ ExtentSet ExtentSet::Edited(const FileEdit& edit, std::map<uint64_t, Changed>* c
 
 std::string EncodeFileRecord(const StoredFile& file, const std::vector<KeyRange>& extents) {
   std::string bytes;
+  if (file.form.format == FileFormat::kPages) {
+    bytes.push_back(kPagedFileMark);
+    AppendFixed64(static_cast<uint64_t>(file.form.replaced.nanoseconds()), &bytes);
+  }
   for (const uint64_t number : {file.number, file.bytes, file.rows, file.row_bytes}) {
     AppendVarint(number, &bytes);
   }
@@ -176,6 +184,11 @@ std::string EncodeFileRecord(const StoredFile& file, const std::vector<KeyRange>
 absl::StatusOr<Extents> DecodeFileRecord(absl::string_view bytes, uint64_t cache_id) {
   Decoder decoder(bytes);
   const auto file = std::make_shared<StoredFile>(StoredFile{.cache_id = cache_id});
+  if (!bytes.empty() && bytes.front() == kPagedFileMark) {
+    decoder.TakeByte();
+    file->form = {FileFormat::kPages,
+                  runtime::Timestamp(static_cast<int64_t>(decoder.TakeFixed64()))};
+  }
   for (uint64_t* number : {&file->number, &file->bytes, &file->rows, &file->row_bytes}) {
     *number = decoder.TakeVarint();
   }

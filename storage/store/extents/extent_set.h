@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/base/time.h"
+#include "storage/files/file_form.h"
 #include "storage/key_range.h"
 #include "storage/store/extents/file_edit.h"
 
@@ -36,7 +37,8 @@ struct StoredFile {
   runtime::Timestamp newest = {};
   uint64_t rows = 0;
   uint64_t row_bytes = 0;
-  KeyRange keys = {};     // From its first key through its last.
+  KeyRange keys = {};  // From its first key through its last.
+  FileForm form = {};
   uint64_t cache_id = 0;  // It is not stored.
 };
 // Describes a file that has at least one row. Its number stays 0.

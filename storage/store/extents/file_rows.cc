@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "runtime/base/status_macros.h"
 #include "storage/files/row_file_builder.h"
 #include "storage/files/row_file_iterator.h"
@@ -32,6 +33,22 @@ class SharedBytesFile final : public leveldb::RandomAccessFile {
   const std::shared_ptr<const std::string> bytes_;
 };
 
+// Returns the files that may have a version of `key` within `span`, the newest first.
+absl::InlinedVector<const StoredFile*, 8> FilesAround(const ExtentSet& extents,
+                                                      absl::string_view key, TimeSpan span) {
+  absl::InlinedVector<const StoredFile*, 8> files;
+  for (const Extents& layer : extents.layers()) {
+    const auto extent = ExtentSet::FirstAfter(layer, key);
+    if (extent == layer.end() || key < (*extent)->keys.start) continue;
+    const StoredFile& file = *(*extent)->file;
+    if (span.Overlaps(file.oldest, file.newest)) files.push_back(&file);
+  }
+  std::ranges::sort(files, [](const StoredFile* a, const StoredFile* b) {
+    return a->newest != b->newest ? a->newest > b->newest : a->number > b->number;
+  });
+  return files;
+}
+
 absl::Status PutCurrentRow(RowFileIterator* it, ApplyBatch* batch) {
   RETURN_IF_ERROR(it->status());
   ASSIGN_OR_RETURN(const absl::string_view value, it->value());
@@ -45,8 +62,9 @@ absl::Status PutAllRows(const RowFile& file, ApplyBatch* batch) {
   return it.status();
 }
 
-// The first and the last row are fences (fold.h).
+// The first and the last row are fences (fold.h). A history file needs none.
 absl::Status PutEndRows(const RowFile& file, ApplyBatch* batch) {
+  if (file.form().is_history()) return absl::OkStatus();
   RowFileIterator it(&file, BlockCaching::kLeave);
   it.SeekToFirst();
   RETURN_IF_ERROR(PutCurrentRow(&it, batch));
@@ -68,7 +86,8 @@ absl::Status CopyRowsOfBlock(const RowBlock& block, RowSpan span, RowFileBuilder
   for (size_t row = span.begin; row < span.end; ++row) {
     ASSIGN_OR_RETURN(const absl::string_view key, block.ReadKey(row, &key_buffer));
     ASSIGN_OR_RETURN(const absl::string_view value, block.ReadValue(row, &value_buffer));
-    RETURN_IF_ERROR(builder->Add(key, value, block.TimestampOf(row)));
+    ASSIGN_OR_RETURN(const runtime::Timestamp timestamp, block.ReadTimestamp(row));
+    RETURN_IF_ERROR(builder->Add(key, value, timestamp));
   }
   return absl::OkStatus();
 }
@@ -77,17 +96,30 @@ absl::Status CopyRowsOfBlock(const RowBlock& block, RowSpan span, RowFileBuilder
 
 // --- Finding ---
 
+absl::StatusOr<std::optional<FileRow>> FindNewestInFiles(View* view, absl::string_view key,
+                                                         TimeSpan span) {
+  std::optional<FileRow> newest;
+  for (const StoredFile* const stored : FilesAround(view->extents(), key, span)) {
+    if (stored->newest < span.oldest) break;
+    if (stored->form.IsReplacedAt(span.newest)) continue;
+    ASSIGN_OR_RETURN(const auto file, view->database().row_files().opener().Open(*stored));
+    ASSIGN_OR_RETURN(std::optional<FileRow> row, file->Get(key, BlockCaching::kFill, span));
+    if (!row) continue;
+    newest = std::move(row);
+    if (newest->timestamp == span.newest) break;
+    span.oldest = newest->timestamp + runtime::Duration(1);
+  }
+  return newest;
+}
+
 absl::Status VisitFileVersions(View* view, absl::string_view key, runtime::Timestamp oldest,
                                runtime::Timestamp newest, BlockCaching caching,
-                               absl::FunctionRef<void(FileRow)> visit) {
-  for (const Extents& layer : view->extents().layers()) {
-    const auto extent = ExtentSet::FirstAfter(layer, key);
-    if (extent == layer.end() || key < (*extent)->keys.start) continue;
-    const StoredFile& stored = *(*extent)->file;
-    if (stored.newest < oldest || stored.oldest > newest) continue;
-    ASSIGN_OR_RETURN(const auto file, view->database().row_files().opener().Open(stored));
-    ASSIGN_OR_RETURN(std::optional<FileRow> row, file->Get(key, caching));
-    if (row && row->timestamp >= oldest && row->timestamp <= newest) visit(*std::move(row));
+                               absl::FunctionRef<void(runtime::Timestamp)> visit) {
+  const TimeSpan span{oldest, newest};
+  for (const StoredFile* const stored : FilesAround(view->extents(), key, span)) {
+    ASSIGN_OR_RETURN(const auto file, view->database().row_files().opener().Open(*stored));
+    ASSIGN_OR_RETURN(const auto timestamp, file->GetTimestamp(key, caching, span));
+    if (timestamp) visit(*timestamp);
   }
   return absl::OkStatus();
 }
@@ -154,15 +186,15 @@ absl::Status PlaceFiles(Database* database, ApplyBatch* batch) {
 
 absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptions& options,
                                          size_t bytes_max, KeyRange* keys) {
-  RowFileBuilder builder({.cutter = options.cutter, .block_rows = options.block_rows});
+  RowFileBuilder builder({.cutter = options.cutter, .block_rows = options.block_rows}, file.form());
   const std::vector<BlockEntry>& blocks = file.blocks();
   size_t next = file.FindBlock(keys->start);
   const auto has_more = [&] { return next < blocks.size() && blocks[next].first_key < keys->end; };
   for (; has_more() && (builder.empty() || builder.bytes() < bytes_max); ++next) {
-    ASSIGN_OR_RETURN(const auto block, file.ReadBlock(next, BlockCaching::kLeave));
     if (LiesWithin(blocks[next], *keys)) {
-      RETURN_IF_ERROR(builder.AddBlock(*block));
+      RETURN_IF_ERROR(builder.AddBlock(file, next));
     } else {
+      ASSIGN_OR_RETURN(const auto block, file.ReadBlock(next, BlockCaching::kLeave));
       ASSIGN_OR_RETURN(const RowSpan span, RowsWithin(*block, blocks[next], *keys));
       RETURN_IF_ERROR(CopyRowsOfBlock(*block, span, &builder));
     }

@@ -21,10 +21,16 @@
 
 namespace storage {
 
-// Visits the versions of `key` that lie in files, from `oldest` through `newest`, in any order.
+// Returns the newest version of `key` within `span` that lies in a file. It asks the newest file
+// first, and none that cannot have a newer version than it has found. It may miss a row of a
+// history file, if the store has a newer version within `span`.
+absl::StatusOr<std::optional<FileRow>> FindNewestInFiles(View* view, absl::string_view key,
+                                                         TimeSpan span);
+// Visits the timestamps of the versions of `key` that lie in files, from `oldest` through `newest`,
+// in any order.
 absl::Status VisitFileVersions(View* view, absl::string_view key, runtime::Timestamp oldest,
                                runtime::Timestamp newest, BlockCaching caching,
-                               absl::FunctionRef<void(FileRow)> visit);
+                               absl::FunctionRef<void(runtime::Timestamp)> visit);
 
 // A version that lies between the keys of a block, and is stored elsewhere.
 struct LooseVersion {
@@ -47,7 +53,8 @@ absl::StatusOr<UnplacedFile> OpenUnplaced(std::string bytes, runtime::Timestamp 
 absl::Status PlaceFiles(Database* database, ApplyBatch* batch);
 
 // Makes a file of the first rows of `file` in `*keys`, whose start it advances past them. It takes
-// whole blocks without decoding them, until it has `bytes_max`. Returns "" if there is no row.
+// whole blocks without decoding them, until it has `bytes_max`. Returns "" if there is no row. The
+// copy has the form of `file`, so it needs no level that the cluster has not reached.
 absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptions& options,
                                          size_t bytes_max, KeyRange* keys);
 

@@ -25,7 +25,8 @@ class MergedIterator::Cursor {
   }
   RowFileIterator& rows() { return *rows_; }
 
-  void Seek(absl::string_view target, bool forward) {
+  void Seek(absl::string_view target, bool forward, runtime::Timestamp read_at) {
+    read_at_ = read_at;
     forward_ = forward;
     const auto behind = std::ranges::partition_point(layer_, [&](const auto& one) {
       return forward ? one->stored.end <= target : one->stored.start < target;
@@ -33,7 +34,9 @@ class MergedIterator::Cursor {
     // An index before the first extent wraps around, and so ends the cursor.
     index_ = static_cast<size_t>(behind - layer_.begin()) - (forward ? 0 : 1);
     waits_ = true;
-    if (ended() || (forward ? target <= position() : target >= position()) || !Open()) return;
+    if (ended() || (forward ? target <= position() : target >= position())) return;
+    if (IsReplaced()) return Leave();
+    if (!Open()) return;
     const Key near = KeyNear(target);
     SeekRow(forward ? std::max(near, extent().keys.start)
                     : std::min(KeyAfter(near), extent().keys.end));
@@ -41,6 +44,7 @@ class MergedIterator::Cursor {
   }
 
   void Enter() {
+    if (IsReplaced()) return Leave();
     if (Open()) SeekRow(forward_ ? extent().keys.start : extent().keys.end);
   }
 
@@ -57,6 +61,7 @@ class MergedIterator::Cursor {
 
  private:
   const Extent& extent() const { return *layer_[index_]; }
+  bool IsReplaced() const { return extent().file->form.IsReplacedAt(read_at_); }
 
   bool Open() {
     if (extent().file.get() == opened_) return true;
@@ -107,6 +112,7 @@ class MergedIterator::Cursor {
   const BlockCaching caching_;
   absl::Status& status_;
   bool forward_ = true;
+  runtime::Timestamp read_at_;
   size_t index_ = 0;
   bool waits_ = true;
   const StoredFile* opened_ = nullptr;
@@ -157,7 +163,7 @@ void MergedIterator::Prev() {
 
 void MergedIterator::SeekInFiles(absl::string_view target, bool forward) {
   forward_ = forward;
-  for (const std::unique_ptr<Cursor>& cursor : cursors_) cursor->Seek(target, forward);
+  for (const std::unique_ptr<Cursor>& cursor : cursors_) cursor->Seek(target, forward, read_at_);
   FindNearest();
   Choose();
 }

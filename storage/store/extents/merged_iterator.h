@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/base/time.h"
 #include "storage/files/row_file.h"
 #include "storage/store/extents/extent_set.h"
 #include "storage/store/extents/file_opener.h"
@@ -41,6 +42,9 @@ class MergedIterator final : public leveldb::Iterator {
   leveldb::Slice value() const override;
   leveldb::Status status() const override;
 
+  // From the next seek on, it passes the history files that a read at `at` does not need.
+  void LeaveOutReplaced(runtime::Timestamp at) { read_at_ = at; }
+
   const absl::Status& file_status() const { return file_status_; }
   // Where the current entry lies. Both may be true.
   bool in_leveldb() const { return in_leveldb_; }
@@ -60,6 +64,7 @@ class MergedIterator final : public leveldb::Iterator {
   leveldb::Iterator& leveldb_;
   std::vector<std::unique_ptr<Cursor>> cursors_;  // One for each layer.
   Cursor* nearest_ = nullptr;                     // Null if all have ended.
+  runtime::Timestamp read_at_ = runtime::Timestamp::Min();
   bool forward_ = true;
   bool in_leveldb_ = false;
   bool in_file_ = false;

@@ -1,9 +1,9 @@
 // VisitBlocks() of range_scan.h.
 //
 // The scan goes from cover to cover. In each, the newest of the large extents leads. For each of
-// its blocks, the scan first reads the few versions that LevelDB and the other extents have among
-// the block's keys, except the rows of files that the block overrides. Those versions decide which
-// rows of the block are visible. Everything else goes by rows.
+// its blocks, the scan first reads the versions that LevelDB and the other extents have among the
+// block's keys, except the rows of files that the block overrides. Those versions decide which rows
+// of the block are visible. History files that the scan does not need are left out.
 #include <leveldb/iterator.h>
 
 #include <algorithm>
@@ -25,14 +25,17 @@
 namespace storage {
 namespace {
 
-// A block goes by rows if the other versions among its keys exceed this share of its rows.
-constexpr size_t kLooseShare = 4;
+// A block goes by rows if other keys among its own outnumber them by this factor. Its rows are then
+// a small part of the work.
+constexpr size_t kLooseFactor = 2;
+// It also does if this share of its rows is deleted at a stretch, so that later scans skip those.
+constexpr size_t kDeadStretchShare = 4;
 constexpr runtime::Threshold kLooseAlwaysAllowed{4, 1};
 // Passing a block without a row costs about as much as passing this number of dead keys.
 constexpr size_t kDeadKeysPerBlock = 16;
 // Passing a dead key costs about as much as passing this number of overridden rows of a file.
 constexpr size_t kOverriddenRowsPerDeadKey = 16;
-// Wide rows make small blocks, which take less time than giving way does.
+// Very wide rows make small blocks, which take less time than giving way does.
 constexpr size_t kBlockRowsAtAStretch = 512;
 
 // What a scan sees among the keys of one block.
@@ -43,9 +46,26 @@ struct VisibleInBlock {
   };
 
   std::shared_ptr<const RowBlock> block;
-  std::vector<uint16_t> rows;
-  std::vector<Loose> loose;
+  std::vector<uint16_t> rows = {};
+  std::vector<Loose> loose = {};
 };
+
+// Whether `loose` deletes `count` consecutive rows of the block.
+absl::StatusOr<bool> DeletesStretch(const std::vector<LooseVersion>& loose, const RowBlock& block,
+                                    size_t count) {
+  size_t run = 0;
+  for (size_t i = 0; i < loose.size(); ++i) {
+    run = loose[i].version.value ? 0 : run + 1;
+    if (run < count) continue;
+    run = 0;
+    ASSIGN_OR_RETURN(const RowBlock::Found first, block.LowerBound(loose[i + 1 - count].key));
+    ASSIGN_OR_RETURN(const RowBlock::Found last, block.LowerBound(loose[i].key));
+    if (last.row < first.row + count) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 class BlockScan {
  public:
@@ -61,8 +81,9 @@ class BlockScan {
   absl::StatusOr<ScanResult> Run() {
     for (KeyRange rest = request_.range; !rest.empty() && !stopped_;) {
       Cover cover = view_.extents().CoverAt(rest);
-      std::erase_if(cover.extents,
-                    [this](const auto& extent) { return extent->file->oldest > request_.at; });
+      std::erase_if(cover.extents, [this](const auto& extent) {
+        return extent->file->oldest > request_.at || extent->file->form.IsReplacedAt(request_.at);
+      });
       RETURN_IF_ERROR(cover.extents.empty() ? ScanRows(cover.keys) : ScanCover(cover));
       if (cover.keys.end.empty()) break;
       rest.start = std::move(cover.keys.end);
@@ -71,6 +92,15 @@ class BlockScan {
   }
 
  private:
+  // A block of the leading extent. Its other members are null until they are needed.
+  struct Lead {
+    const RowFile& file;
+    size_t number;
+    const BlockEntry& entry;
+    std::shared_ptr<const BlockOutline> outline = nullptr;
+    std::shared_ptr<const RowBlock> block = nullptr;
+  };
+
   bool IsFull() const { return rows_ >= request_.rows_max || bytes_ >= request_.bytes_max; }
 
   void StopBefore(Key key) {
@@ -139,7 +169,8 @@ class BlockScan {
       if (number + 1 < blocks.size() && blocks[number + 1].first_key < keys.end) {
         keys.end = Key(blocks[number + 1].first_key);
       }
-      ASSIGN_OR_RETURN(placed, ScanBlock(*file, number, keys, cover.extents, placed));
+      ASSIGN_OR_RETURN(placed,
+                       ScanBlock({*file, number, blocks[number]}, keys, cover.extents, placed));
       keys.start = std::exchange(keys.end, cover.keys.end);
       ++number;
       if (!placed && !stopped_ && !keys.empty())
@@ -168,60 +199,91 @@ class BlockScan {
     return ScanRows(passed);
   }
 
-  // Returns the versions in `keys` by key, and then newest first, or nullopt if they are too many.
-  absl::StatusOr<std::optional<std::vector<LooseVersion>>> ReadLoose(const KeyRange& keys,
+  static absl::Status ReadOutline(Lead* lead) {
+    if (lead->outline != nullptr) return absl::OkStatus();
+    ASSIGN_OR_RETURN(lead->outline, lead->file.ReadOutline(lead->number, BlockCaching::kFill));
+    return absl::OkStatus();
+  }
+
+  absl::Status OpenBlock(Lead* lead) {
+    RETURN_IF_ERROR(ReadOutline(lead));
+    // A visitor that scans many short ranges keeps what it has decoded of their common block.
+    std::shared_ptr<const RowBlock>& last = blocks_.last_block_;
+    if (last == nullptr || &last->outline() != lead->outline.get()) {
+      if (blocks_.failure_ == nullptr) blocks_.failure_ = std::make_shared<absl::Status>();
+      ASSIGN_OR_RETURN(last, lead->file.ReadBlock(lead->number, BlockCaching::kFill, lead->outline,
+                                                  blocks_.failure_));
+    }
+    lead->block = last;
+    return absl::OkStatus();
+  }
+
+  // Returns the versions in `keys` that are stored elsewhere, or nullopt if the block goes by rows.
+  absl::StatusOr<std::optional<std::vector<LooseVersion>>> ReadLoose(Lead* lead,
+                                                                     const KeyRange& keys,
                                                                      const Extents& others,
-                                                                     bool placed, size_t count_max,
                                                                      OverlappingRows* overlapping) {
-    Database& database = view_.database();
-    const KeyRange stored = StoredData(keys);
+    for (const auto& extent : others) {
+      RETURN_IF_ERROR(OpenBlock(lead));
+      ASSIGN_OR_RETURN(const auto file, opener_.Open(*extent->file));
+      ASSIGN_OR_RETURN(const bool complete, overlapping->ReadFile(*file, keys, *lead->block));
+      if (!complete) return std::nullopt;
+    }
+    std::vector<LooseVersion> loose = overlapping->Take();
+    const size_t stretch = 1 + kLooseAlwaysAllowed + (lead->entry.rows / kDeadStretchShare);
+    const auto is_deletion = [](const LooseVersion& one) { return !one.version.value; };
+    if (std::cmp_less(std::ranges::count_if(loose, is_deletion), stretch)) return loose;
+    RETURN_IF_ERROR(OpenBlock(lead));
+    ASSIGN_OR_RETURN(const bool is_dead, DeletesStretch(loose, *lead->block, stretch));
+    if (is_dead) return std::nullopt;
+    return loose;
+  }
+
+  // Returns false if the block goes by rows.
+  absl::StatusOr<bool> ReadLevelDb(const KeyRange& stored, bool placed,
+                                   OverlappingRows* overlapping) {
     ASSIGN_OR_RETURN(leveldb::Iterator* const leveldb,
                      view_.leveldb_iterator(View::Caching::kFill));
     if (!placed) leveldb->Seek(stored.start);
-    auto read = ReadLooseVersions(leveldb, stored.end, count_max);
+    absl::StatusOr<bool> complete = overlapping->ReadLevelDb(leveldb, stored.end);
     RETURN_IF_ERROR(view_.IteratorStatus());
-    ASSIGN_OR_RETURN(auto loose, database.Judge(std::move(read)));
-    if (!loose || others.empty()) return loose;
-    for (const auto& extent : others) {
-      ASSIGN_OR_RETURN(const auto file, database.Judge(opener_.Open(*extent->file)));
-      ASSIGN_OR_RETURN(const bool few,
-                       database.Judge(overlapping->Read(*file, keys, count_max, &*loose)));
-      if (!few) return std::nullopt;
-    }
-    std::ranges::sort(*loose, [](const LooseVersion& a, const LooseVersion& b) {
-      return a.key != b.key ? a.key < b.key : a.version.timestamp > b.version.timestamp;
-    });
-    return loose;
+    return view_.database().Judge(std::move(complete));
   }
 
   // `placed` says whether LevelDB's iterator is at the start of `keys`. Returns whether it is at
   // their end.
-  absl::StatusOr<bool> ScanBlock(const RowFile& file, size_t number, const KeyRange& keys,
-                                 const Extents& others, bool placed) {
+  absl::StatusOr<bool> ScanBlock(Lead lead, const KeyRange& keys, const Extents& others,
+                                 bool placed) {
     Database& database = view_.database();
     RETURN_IF_ERROR(database.Readable());
-    const size_t rows = file.blocks()[number].rows;
+    const size_t rows = lead.entry.rows;
     const size_t rows_before = rows_;
     const KeyRange stored = StoredData(keys);
-    OverlappingRows overlapping(&file, number, request_.at);
+    // A scan by rows is also cheaper if it ends before it has passed that many.
+    const size_t wanted = std::min(kLooseFactor * rows, request_.rows_max - rows_);
+    OverlappingRows overlapping(&lead.entry, request_.at, kLooseAlwaysAllowed + wanted);
     std::optional<std::vector<LooseVersion>> loose;
     // Only a scan by rows skips dead stretches, and stops exactly before a damaged range.
     const bool by_rows =
         !CheckRows(database.recorded_damage(), keys).ok() ||
         database.dead_stretches().Covers(stored.start, {request_.at, view_.writes().min});
     if (!by_rows) {
-      const size_t count_max = kLooseAlwaysAllowed + (rows / kLooseShare);
-      ASSIGN_OR_RETURN(loose, ReadLoose(keys, others, placed, count_max, &overlapping));
+      ASSIGN_OR_RETURN(const bool complete, ReadLevelDb(stored, placed, &overlapping));
+      if (complete) {
+        ASSIGN_OR_RETURN(loose, database.Judge(ReadLoose(&lead, keys, others, &overlapping)));
+      }
     }
     if (!loose) {
       RETURN_IF_ERROR(ScanRows(keys));
       if (!by_rows) Pass(keys, rows - std::min(rows, rows_ - rows_before));
       return false;
     }
-    const size_t passed = loose->size() + (overlapping.overridden() / kOverriddenRowsPerDeadKey);
+    const size_t passed =
+        overlapping.examined() + (overlapping.overridden() / kOverriddenRowsPerDeadKey);
     ASSIGN_OR_RETURN(const VisibleInBlock visible,
-                     database.Judge(FindVisible(file, number, keys, *std::move(loose))));
+                     database.Judge(FindVisible(&lead, keys, *std::move(loose))));
     RETURN_IF_ERROR(database.Judge(Visit(visible, keys)));
+    RETURN_IF_ERROR(blocks_.CheckBlocks(&view_));
     if (rows_ == rows_before) Pass(keys, kDeadKeysPerBlock + passed);
     rows_at_a_stretch_ += rows;
     if (rows_at_a_stretch_ >= kBlockRowsAtAStretch) {
@@ -231,21 +293,11 @@ class BlockScan {
     return true;
   }
 
-  // Keeps only the version of each key that is visible at the scan's timestamp.
-  void KeepVisible(std::vector<LooseVersion>* loose) const {
-    std::erase_if(*loose,
-                  [this](const LooseVersion& one) { return one.version.timestamp > request_.at; });
-    const auto older = std::ranges::unique(*loose, {}, &LooseVersion::key);
-    loose->erase(older.begin(), older.end());
-  }
-
-  absl::StatusOr<VisibleInBlock> FindVisible(const RowFile& file, size_t number,
-                                             const KeyRange& keys,
+  absl::StatusOr<VisibleInBlock> FindVisible(Lead* lead, const KeyRange& keys,
                                              std::vector<LooseVersion> loose) {
-    const BlockEntry& entry = file.blocks()[number];
-    KeepVisible(&loose);
-    ASSIGN_OR_RETURN(auto outline, file.ReadOutline(number, BlockCaching::kFill));
-    const bool wanted = entry.oldest <= request_.at && blocks_.Wants(*outline);
+    const BlockEntry& entry = lead->entry;
+    RETURN_IF_ERROR(ReadOutline(lead));
+    const bool wanted = entry.oldest <= request_.at && blocks_.Wants(*lead->outline);
     // The rows of an unwanted block still hide older versions, and their own copies.
     const auto may_be_hidden = [&entry](const LooseVersion& one) {
       return one.version.timestamp <= entry.newest;
@@ -256,47 +308,52 @@ class BlockScan {
                (one.key == entry.first_key || one.key == entry.last_key);
       });
     }
-    VisibleInBlock visible;
-    RowSpan span;
-    if (wanted || std::ranges::any_of(loose, may_be_hidden)) {
-      ASSIGN_OR_RETURN(visible.block,
-                       file.ReadBlock(number, BlockCaching::kFill, std::move(outline)));
-    }
+    if (wanted || std::ranges::any_of(loose, may_be_hidden)) RETURN_IF_ERROR(OpenBlock(lead));
+    VisibleInBlock visible{.block = lead->block};
+    visible.loose.reserve(loose.size());
+    RowSpan span;  // The rows of the block that may still be selected.
     if (wanted) {
       ASSIGN_OR_RETURN(span, RowsWithin(*visible.block, entry, keys));
+      visible.rows.reserve(span.end - span.begin);
     }
+    std::string buffer;
+    size_t next = span.begin;
     for (LooseVersion& one : loose) {
-      RowBlock::Found found;
-      if (visible.block != nullptr) {
-        ASSIGN_OR_RETURN(found, visible.block->LowerBound(one.key));
+      RowBlock::Found found{.row = next};
+      if (wanted || may_be_hidden(one)) {
+        ASSIGN_OR_RETURN(found, visible.block->LowerBoundFrom(next, one.key, &buffer));
       }
-      if (found.equal) {
-        const runtime::Timestamp own = visible.block->TimestampOf(found.row);
+      next = found.row + (found.equal ? 1 : 0);
+      if (found.equal && may_be_hidden(one)) {
+        ASSIGN_OR_RETURN(const runtime::Timestamp own, visible.block->ReadTimestamp(found.row));
         if (own <= request_.at && own >= one.version.timestamp) continue;
       }
-      if (wanted) Select({span.begin, std::min(found.row, span.end)}, entry, &visible);
-      span.begin = std::max(span.begin, found.row + (found.equal ? 1 : 0));
+      RETURN_IF_ERROR(Select({span.begin, std::min(found.row, span.end)}, entry, &visible));
+      span.begin = next;
       if (!one.version.value) continue;
       visible.loose.push_back(
           {visible.rows.size(),
            {std::move(one.key), one.version.timestamp, *std::move(one.version.value)}});
     }
-    if (wanted) Select(span, entry, &visible);
+    RETURN_IF_ERROR(Select(span, entry, &visible));
     return visible;
   }
 
   // Adds those rows of the span that were written at the scan's timestamp.
-  void Select(RowSpan span, const BlockEntry& entry, VisibleInBlock* visible) const {
-    if (span.begin >= span.end) return;
+  absl::Status Select(RowSpan span, const BlockEntry& entry, VisibleInBlock* visible) const {
+    if (span.begin >= span.end) return absl::OkStatus();
     std::vector<uint16_t>& rows = visible->rows;
-    const auto before = static_cast<ptrdiff_t>(rows.size());
-    rows.resize(rows.size() + span.end - span.begin);
-    std::iota(rows.begin() + before, rows.end(), static_cast<uint16_t>(span.begin));
-    if (entry.newest <= request_.at) return;
-    const auto is_later = [&](uint16_t row) {
-      return visible->block->TimestampOf(row) > request_.at;
-    };
-    rows.erase(std::remove_if(rows.begin() + before, rows.end(), is_later), rows.end());
+    if (entry.newest <= request_.at) {
+      const auto before = static_cast<ptrdiff_t>(rows.size());
+      rows.resize(rows.size() + span.end - span.begin);
+      std::iota(rows.begin() + before, rows.end(), static_cast<uint16_t>(span.begin));
+      return absl::OkStatus();
+    }
+    for (size_t row = span.begin; row < span.end; ++row) {
+      ASSIGN_OR_RETURN(const runtime::Timestamp own, visible->block->ReadTimestamp(row));
+      if (own <= request_.at) rows.push_back(static_cast<uint16_t>(row));
+    }
+    return absl::OkStatus();
   }
 
   // Returns false to end the scan.
@@ -357,7 +414,9 @@ class BlockScan {
   bool stopped_ = false;
 };
 
-}  // namespace
+absl::Status BlockVisitor::CheckBlocks(View* view) const {
+  return failure_ == nullptr ? absl::OkStatus() : view->database().Judge(*failure_);
+}
 
 absl::StatusOr<ScanResult> VisitBlocks(View* view, const ScanRequest& request, BlockOrder order,
                                        BlockVisitor* blocks, RowVisitor rows) {

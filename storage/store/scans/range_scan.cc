@@ -146,7 +146,7 @@ absl::Status WalkVersions(View* view, leveldb::Iterator* it, const KeyRange& sto
 absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit,
                                      size_t dead_keys_max) {
   RETURN_IF_ERROR(view->CheckHorizon(request.at));
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kFill));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kFill, request.at));
   absl::StatusOr<ScanResult> scanned = RangeScan(view, it, request, visit).Run(dead_keys_max);
   // Check this first: an unreadable block is the likely cause of any other error.
   RETURN_IF_ERROR(view->IteratorStatus());

@@ -46,6 +46,15 @@ class BlockVisitor {
   // outside the range, overridden, or not yet written. Returns false to end the scan.
   virtual bool Take(const std::shared_ptr<const RowBlock>& block,
                     absl::Span<const uint16_t> rows) = 0;
+
+  // A block fetches its pages when they are first read, which may be after the scan. So call this
+  // after the last read of a block. It returns the first error of a fetch, as a scan would.
+  absl::Status CheckBlocks(View* view) const;
+
+ private:
+  friend class BlockScan;
+  std::shared_ptr<absl::Status> failure_;  // Null until a block is opened.
+  std::shared_ptr<const RowBlock> last_block_;
 };
 
 // How the rows that lie between the keys of a block, but are stored elsewhere, are visited.
@@ -55,7 +64,8 @@ enum class BlockOrder : uint8_t {
 };
 
 // Like VisitRows(), but rows in files go to `blocks`, and only the others to `rows`. Each row goes
-// to one of them. A reverse scan, and a block that is mostly overridden, go to `rows` entirely.
+// to one of them. A reverse scan goes to `rows` entirely. So does a block that has a long stretch
+// of deleted rows, or twice as many other rows among its keys as it has itself.
 // `rows_max` is exact, and the block that reaches `bytes_max` is still visited. Unwanted blocks
 // count toward neither, but many of them end the scan as dead keys do.
 absl::StatusOr<ScanResult> VisitBlocks(View* view, const ScanRequest& request, BlockOrder order,

@@ -22,8 +22,9 @@ namespace {
 
 // A seek passes this number of deleted entries in about 0.1 ms.
 constexpr runtime::Threshold kDeletionsBetweenFences{512, 2};
-// A file has one version of a key, so further ones must move into LevelDB. A step gives up if that
-// is so for more than this share of its rows. It succeeds once the horizon has passed them.
+// A file has one version of a key. Those for which no history file is left must move into LevelDB.
+// A step gives up if that is so for more than this share of its rows. It succeeds once the horizon
+// has passed them.
 constexpr uint64_t kSpilledShare = 8;
 constexpr runtime::Threshold kSpilledAlwaysAllowed{256, 1};
 constexpr uint64_t kFoldKeysAtAStretch = 1024;
@@ -34,12 +35,10 @@ constexpr size_t kWeightOfFoldedEntry = 1024;
 class Rewrite {
  public:
   Rewrite(View* view, StoreEpoch epoch, const KeyRange& keys, const FoldRules* rules)
-      : view_(*view),
-        keys_(keys),
-        rules_(*rules),
-        builder_({.cutter = view->database().file_options().cutter,
-                  .block_rows = view->database().file_options().block_rows}),
-        edit_(epoch) {}
+      : view_(*view), keys_(keys), rules_(*rules), builder_(NewBuilder()), edit_(epoch) {
+    for (size_t left = CountHistoryFiles(rules_, view_.database().file_options()); left > 0; --left)
+      history_.push_back(NewBuilder());
+  }
 
   // Returns false if the step is to be given up.
   absl::StatusOr<bool> Read() {
@@ -66,8 +65,14 @@ class Rewrite {
     }
     if (!builder_.empty()) {
       FenceLastRow();
-      ASSIGN_OR_RETURN(const UnplacedFile file, OpenUnplaced(builder_.Finish(), kNoTimestamp));
-      ASSIGN_OR_RETURN(edit_.file_edit().added, view_.database().row_files().Write({file}));
+      std::vector<UnplacedFile> files;
+      ASSIGN_OR_RETURN(files.emplace_back(), OpenUnplaced(builder_.Finish(), kNoTimestamp));
+      for (RowFileBuilder& history : history_) {
+        if (history.empty()) break;
+        work->step.folded += history.rows();
+        ASSIGN_OR_RETURN(files.emplace_back(), OpenUnplaced(history.Finish(), kNoTimestamp));
+      }
+      ASSIGN_OR_RETURN(edit_.file_edit().added, view_.database().row_files().Write(files));
     }
     const StoreEpoch epoch = edit_.epoch();
     work->batches.push_back(std::move(edit_));
@@ -81,7 +86,7 @@ class Rewrite {
     VersionKind kind;
     bool in_leveldb;
     bool in_file;
-    std::string row = {};  // It is left out for a row that cannot get into the file.
+    std::string row = {};  // It is left out for a row that cannot get into a file.
   };
   struct Deletion {
     std::string stored_key;  // Empty if the entry stays after all.
@@ -94,6 +99,12 @@ class Rewrite {
     std::string value;
     std::optional<size_t> deletion;  // Its place in `deletions_`.
   };
+
+  RowFileBuilder NewBuilder() const {
+    const RowFileOptions& options = view_.database().file_options();
+    return RowFileBuilder({.cutter = options.cutter, .block_rows = options.block_rows},
+                          {.format = rules_.format});
+  }
 
   absl::StatusOr<bool> Walk(MergedIterator* it) {
     const KeyRange stored = StoredData(keys_);
@@ -121,7 +132,8 @@ class Rewrite {
       ASSIGN_OR_RETURN(const StoredVersion stored,
                        UnsealVersion(stored_key, {it->value().data(), it->value().size()}));
       Found found{TimestampOfDataKey(stored_key), stored.kind, it->in_leveldb(), it->in_file()};
-      if (versions_.empty() || found.in_file || found.kind == VersionKind::kRowInPieces) {
+      if (versions_.size() <= history_.size() || found.in_file ||
+          found.kind == VersionKind::kRowInPieces) {
         found.row = std::string(stored.row);
       }
       versions_.push_back(std::move(found));
@@ -145,21 +157,23 @@ class Rewrite {
     garbage_ += versions_.size() - needed;
     removed_keys_ += needed == 0 ? 1 : 0;
     Found* chosen = nullptr;
+    older_.clear();
     for (size_t i = 0; i < needed; ++i) {
       Found& found = versions_[i];
-      const bool moves = needed == 1 && found.kind == VersionKind::kRow &&
-                         found.timestamp <= rules_.cold && FitsInRowFile(key, found.row);
+      const bool moves = i == 0 && (needed == 1 || !history_.empty()) &&
+                         found.kind == VersionKind::kRow && found.timestamp <= rules_.cold &&
+                         FitsInRowFile(key, found.row);
       // A replay may be about to replace LevelDB's value, which then must not be in a file.
       if (found.in_leveldb && found.timestamp > rules_.settled) continue;
       // A row in pieces stays in LevelDB, even if it is the fence of a file.
       if (found.kind == VersionKind::kRowInPieces) continue;
       if (chosen == nullptr && (found.in_file || moves)) {
         chosen = &found;
-      } else if (!found.in_leveldb) {
-        edit_.Put(key, found.timestamp, found.row);
-        ++spilled_;
+      } else if (chosen != nullptr) {
+        older_.push_back(i);
       }
     }
+    RETURN_IF_ERROR(MoveOlder(key));
     // The rows before a long run of deletions need a fence as well.
     if (since_fence_ >= kDeletionsBetweenFences) FenceLastRow();
     if (chosen == nullptr) return absl::OkStatus();
@@ -169,6 +183,32 @@ class Rewrite {
     if (chosen->in_leveldb) last_->deletion = deletions_.size();
     DeleteVersion(*chosen);
     if (is_first) FenceLastRow();
+    return absl::OkStatus();
+  }
+
+  // Moves the versions of `older_` into the history files. Those that only a file has go first.
+  absl::Status MoveOlder(const Key& key) {
+    auto taken = static_cast<size_t>(
+        std::ranges::count_if(older_, [this](size_t i) { return !versions_[i].in_leveldb; }));
+    auto file = history_.begin();
+    for (const size_t i : older_) {
+      const Found& found = versions_[i];
+      if (found.in_leveldb) {
+        const bool is_read = i <= history_.size() || found.in_file;
+        const bool fits =
+            is_read && found.kind == VersionKind::kRow && FitsInRowFile(key, found.row);
+        if (!fits || taken >= history_.size()) continue;
+        ++taken;
+      }
+      if (file == history_.end()) {
+        edit_.Put(key, found.timestamp, found.row);
+        ++spilled_;
+        continue;
+      }
+      RETURN_IF_ERROR(file->Add(key, found.row, found.timestamp));
+      (file++)->NoteReplaced(versions_[i - 1].timestamp);
+      DeleteVersion(found);
+    }
     return absl::OkStatus();
   }
 
@@ -216,10 +256,12 @@ class Rewrite {
   const KeyRange& keys_;
   const FoldRules& rules_;
   RowFileBuilder builder_;
+  std::vector<RowFileBuilder> history_;
   ApplyBatch edit_;
   std::vector<Deletion> deletions_;
   std::string prefix_;           // The data prefix of the current key.
   std::vector<Found> versions_;  // Its versions, newest first.
+  std::vector<size_t> older_;  // The places of the needed ones below that which the new file gets.
   bool key_begins_ = false;
   std::optional<LastRow> last_;  // Nullopt if it is a fence already.
   size_t since_fence_ = 0;
@@ -241,7 +283,9 @@ absl::StatusOr<FoldWork> PrepareFold(View* view, StoreEpoch epoch, const KeyRang
   // In a damaged range, a lost version may be the one that makes another garbage.
   if (!CheckRows(view->database().recorded_damage(), plan.keys).ok()) return work;
   if (plan.rewrites) {
-    Rewrite rewrite(view, epoch, plan.keys, &rules);
+    FoldRules used = rules;
+    if (plan.moves_hot_rows) used.cold = rules.settled;
+    Rewrite rewrite(view, epoch, plan.keys, &used);
     ASSIGN_OR_RETURN(const bool complete, rewrite.Read());
     if (complete) {
       RETURN_IF_ERROR(rewrite.Write(&work));

@@ -2,7 +2,11 @@
 //
 // A fold moves cold rows out of LevelDB, drops the garbage in files, and joins small or overlapping
 // files. A key's newest row that lies in a file stays in one. A row in LevelDB moves only if it is
-// cold, and is the only version of its key that reads still need.
+// the key's newest version, and is cold or one of many new rows.
+//
+// From level 4, the older versions that reads still need move into a few history files, which reads
+// of the present skip. Such a file is dropped when the horizon has passed it. Below level 4, a row
+// moves only if reads need no other version of its key.
 //
 // Guarantees:  no read at or above the horizon changes, after any prefix of a step's batches. The
 //              first batch replaces the extents. The others delete from LevelDB what is now in the
@@ -32,7 +36,7 @@ struct FoldWork {
   FoldStep step;
 };
 
-// Prepares a step that begins at the start of `range`, and writes its file.
+// Prepares a step that begins at the start of `range`, and writes its files.
 absl::StatusOr<FoldWork> PrepareFold(View* view, StoreEpoch epoch, const KeyRange& range,
                                      const FoldRules& rules);
 

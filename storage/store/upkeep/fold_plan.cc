@@ -26,6 +26,8 @@ constexpr uint64_t kFoldGainShare = 16;
 constexpr uint64_t kFoldDeletedShare = 4;
 // A file is small below this share of the size of a new one.
 constexpr size_t kSmallFileShare = 8;
+// Rows that were written once need not become cold if they have this share of that size.
+constexpr size_t kFreshRowsShare = 4;
 constexpr runtime::Threshold kFoldExtentsMax{256, 2};
 constexpr runtime::Threshold kFoldEntriesMax{128 << 10, 16};
 // The limits on the keys that a plan looks up in files.
@@ -39,6 +41,7 @@ class FoldPlanner {
         opener_(view->database().row_files().opener()),
         options_(view->database().file_options()),
         rules_(*rules),
+        history_files_(CountHistoryFiles(*rules, options_)),
         plan_{.keys = range} {}
 
   absl::StatusOr<FoldPlan> Run() {
@@ -64,8 +67,12 @@ class FoldPlanner {
   bool IsSmall(const Extent& extent) const {
     return extent.file->row_bytes < options_.fold_bytes / kSmallFileShare;
   }
+  // History files follow the files that they overlap, and shape no step themselves.
+  static bool IsCurrent(const std::shared_ptr<const Extent>& extent) {
+    return !extent->file->form.is_history();
+  }
   bool Overlaps(const Extent& extent, const KeyRange& range) const {
-    return view_.extents().Overlapping(extent.Within(range)).size() > 1;
+    return std::ranges::count_if(view_.extents().Overlapping(extent.Within(range)), IsCurrent) > 1;
   }
 
   // A file that is in good shape has a step of its own. Other files are taken up to a size.
@@ -74,6 +81,7 @@ class FoldPlanner {
     size_t count = 0;
     for (const auto& extent : view_.extents().Overlapping(plan_.keys)) {
       if (!plan_.keys.Contains(std::max(extent->keys.start, plan_.keys.start))) break;
+      if (!IsCurrent(extent)) continue;
       const bool settled = extent->is_whole() && !IsSmall(*extent) && !Overlaps(*extent, {});
       if (settled || ++count > kFoldExtentsMax) {
         EndAt(extent->keys.start > plan_.keys.start ? extent->keys.start : extent->keys.end);
@@ -137,7 +145,8 @@ class FoldPlanner {
     bool may_be_replaced = false;  // By a row of a file, above the horizon.
     for (const Extents& layer : view_.extents().layers()) {
       const auto extent = ExtentSet::FirstAfter(layer, newest.key);
-      if (extent == layer.end() || newest.key < (*extent)->keys.start) continue;
+      if (extent == layer.end() || newest.key < (*extent)->keys.start || !IsCurrent(*extent))
+        continue;
       const StoredFile& file = *(*extent)->file;
       in_extent = true;
       if (kind != VersionKind::kRow || newest.timestamp > file.newest) continue;
@@ -155,7 +164,11 @@ class FoldPlanner {
       deletions_ += in_extent ? 1 : 0;
     } else if (newest.timestamp > rules_.cold) {
       ++plan_.hot;
-    } else if (!movable || (is_young && versions > 1)) {
+      const bool is_fresh = movable && versions == 1 && newest.timestamp <= rules_.settled &&
+                            !may_be_copy && (!in_extent || history_files_ > 0);
+      fresh_ += is_fresh ? 1 : 0;
+      fresh_bytes_ += is_fresh ? size : 0;
+    } else if (!movable || (is_young && versions > std::max<size_t>(history_files_, 1))) {
       ++plan_.loose;
     } else if (is_young ? in_extent : may_be_replaced) {
       SampleDoubtful(std::move(newest));
@@ -190,12 +203,12 @@ class FoldPlanner {
   };
   absl::StatusOr<InFiles> LookUp(const Entry& entry) {
     InFiles found;
-    const auto note = [&](const FileRow& row) {
-      if (row.timestamp == entry.timestamp) {
+    const auto note = [&](runtime::Timestamp timestamp) {
+      if (timestamp == entry.timestamp) {
         found.same = true;
       } else {
-        found.oldest = std::min(found.oldest, row.timestamp);
-        found.newest = std::max(found.newest.value_or(row.timestamp), row.timestamp);
+        found.oldest = std::min(found.oldest, timestamp);
+        found.newest = std::max(found.newest.value_or(timestamp), timestamp);
       }
     };
     RETURN_IF_ERROR(VisitFileVersions(&view_, entry.key, runtime::Timestamp::Min(),
@@ -203,13 +216,15 @@ class FoldPlanner {
     return found;
   }
 
-  // A row cannot move while a file has another version of it, and reads need both.
+  // A row cannot move while a file has another version of it, and reads need both, unless that one
+  // is older and can move into a history file.
   absl::Status CountDoubtful() {
     uint64_t free = 0;
     for (const Entry& entry : doubtful_samples_) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(entry));
       const bool stays = found.newest && std::max(*found.newest, entry.timestamp) > rules_.horizon;
-      free += stays ? 0 : 1;
+      const bool replaces = history_files_ > 0 && !found.same && found.newest < entry.timestamp;
+      free += stays && !replaces ? 0 : 1;
     }
     if (free > 0) free = doubtful_ * free / doubtful_samples_.size();
     movable_ += free;
@@ -222,13 +237,19 @@ class FoldPlanner {
     std::vector<std::pair<uint64_t, const Extent*>> sized;
     const Extents extents = view_.extents().Overlapping(plan_.keys);
     for (const auto& extent : extents) {
+      if (extent->file->form.IsReplacedAt(rules_.horizon)) {
+        plan_.empty_extents.push_back({extent->Within(plan_.keys), extent->file->number});
+        drops_history_ = true;
+        continue;
+      }
       ASSIGN_OR_RETURN(const FileShare share,
                        opener_.Measure(*extent, plan_.keys, FileOpener::Precision::kExact));
       // The same file may have other extents among the plan's keys, and those may have rows.
       if (share.rows == 0)
         plan_.empty_extents.push_back({extent->Within(plan_.keys), extent->file->number});
-      if (share.rows > 0) sized.emplace_back(share.rows, extent.get());
+      if (share.rows > 0 && IsCurrent(extent)) sized.emplace_back(share.rows, extent.get());
       file_rows_ += share.rows;
+      has_old_format_ = has_old_format_ || extent->file->form.format < rules_.format;
     }
     const auto largest =
         std::ranges::max_element(sized, {}, [](const auto& one) { return one.first; });
@@ -247,6 +268,17 @@ class FoldPlanner {
   absl::Status Decide() {
     RETURN_IF_ERROR(CountDoubtful());
     RETURN_IF_ERROR(CountFileRows());
+    if (drops_history_) {
+      // Dropping it frees most garbage without a rewrite. The next pass sees what is left.
+      plan_.loose += 1 + movable_ + deletions_;
+      return absl::OkStatus();
+    }
+    if (fresh_bytes_ >= options_.fold_bytes / kFreshRowsShare && fresh_ > 0) {
+      plan_.moves_hot_rows = true;
+      plan_.hot -= fresh_;
+      movable_ += fresh_;
+      movable_bytes_ += fresh_bytes_;
+    }
     const uint64_t gain = movable_ + deletions_;
     const bool is_calm = !rules_.short_of_space && gain > 0 && plan_.hot * kFoldGainShare <= gain;
     if (file_rows_ == 0) {
@@ -257,6 +289,7 @@ class FoldPlanner {
     }
     plan_.rewrites = is_overdue_ || deletions_ * kFoldDeletedShare >= file_rows_ ||
                      (is_calm && gain * kFoldGainShare >= file_rows_);
+    plan_.rewrites = plan_.rewrites || (has_old_format_ && !rules_.short_of_space);
     for (size_t i = 0; i < overdue_.size() && !plan_.rewrites; ++i) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(overdue_[i]));
       // The older of two versions has been garbage since the newer one was written.
@@ -276,12 +309,18 @@ class FoldPlanner {
   const FileOpener& opener_;
   const RowFileOptions& options_;
   const FoldRules& rules_;
+  const size_t history_files_;
   FoldPlan plan_;
   uint64_t file_rows_ = 0;
   uint64_t movable_ = 0;  // The number of rows that a rewrite would put in a better place.
   uint64_t movable_bytes_ = 0;
+  // The hot rows that LevelDB has once, and that could move.
+  uint64_t fresh_ = 0;
+  uint64_t fresh_bytes_ = 0;
   uint64_t deletions_ = 0;  // The number of tombstones in extents, at or below the horizon.
   bool is_overdue_ = false;
+  bool has_old_format_ = false;
+  bool drops_history_ = false;
   bool passed_tombstones_ = false;
   std::vector<Entry> overdue_;
   std::vector<Entry> copies_;  // Those that a file may have too.

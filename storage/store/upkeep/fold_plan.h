@@ -4,14 +4,17 @@
 #ifndef STORAGE_STORE_UPKEEP_FOLD_PLAN_H_
 #define STORAGE_STORE_UPKEEP_FOLD_PLAN_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "runtime/base/time.h"
+#include "storage/files/file_form.h"
 #include "storage/key_range.h"
 #include "storage/store/extents/file_edit.h"
+#include "storage/store/row_file_options.h"
 #include "storage/store/view.h"
 
 namespace storage {
@@ -23,12 +26,21 @@ struct FoldRules {
   runtime::Timestamp overdue;   // Garbage must go if it has been garbage since then.
   bool makes_files = false;     // Whether keys that lie in no extent may get a file.
   bool short_of_space = false;  // Only a step that frees space is then worth it.
+  FileFormat format = FileFormat::kWholeBlocks;  // The newest that the cluster's level allows.
 };
+
+// The number of history files that a step may write. They leave room for files to be adopted.
+inline size_t CountHistoryFiles(const FoldRules& rules, const RowFileOptions& options) {
+  const bool allowed = rules.format == FileFormat::kPages && options.overlap_max > 0;
+  return allowed ? (options.overlap_max - 1) / 2 : 0;
+}
 
 struct FoldPlan {
   KeyRange keys;
   bool rewrites = false;
-  // A fold deletes these without rewriting a file: extents without a row, and unneeded fences.
+  bool moves_hot_rows = false;  // Whether settled rows move although they are not cold.
+  // A fold deletes these without rewriting a file: extents without a row that a read needs, and
+  // unneeded fences.
   std::vector<FileCut> empty_extents = {};
   std::vector<std::string> spare_fences = {};  // Stored keys.
   uint64_t examined = 0;

@@ -29,6 +29,7 @@ absl::StatusOr<uint64_t> EstimateFileRows(View* view, const KeyRange& range) {
   const FileOpener& opener = view->database().row_files().opener();
   uint64_t rows = 0;
   for (const std::shared_ptr<const Extent>& extent : view->extents().Overlapping(range)) {
+    if (extent->file->form.is_history()) continue;
     ASSIGN_OR_RETURN(const FileShare share, view->database().Judge(opener.Measure(
                                                 *extent, range, FileOpener::Precision::kExact)));
     rows += share.rows;
@@ -82,6 +83,8 @@ absl::Status RangeSurvey::Walk(const Key& end, bool with_files) {
       rest_.start = KeyNear(position_);
       return view_.IteratorStatus();
     }
+    // The value of a file's row is empty if its page could not be read.
+    if (it->value().empty()) RETURN_IF_ERROR(view_.IteratorStatus());
     const uint64_t bytes_before = counts_.total_bytes;
     RETURN_IF_ERROR(view_.database().Judge(
         Count({it->key().data(), it->key().size()}, {it->value().data(), it->value().size()})));
@@ -129,13 +132,17 @@ absl::Status RangeSurvey::CountLoose(const RowFile& file, size_t number,
   for (size_t i = 0; i < loose.size(); ++i) {
     const auto& [key, version] = loose[i];
     ASSIGN_OR_RETURN(const RowBlock::Found found, block->LowerBound(key));
-    if (found.equal && block->TimestampOf(found.row) == version.timestamp) continue;
+    runtime::Timestamp own;
+    if (found.equal) {
+      ASSIGN_OR_RETURN(own, block->ReadTimestamp(found.row));
+      if (own == version.timestamp) continue;
+    }
     const uint64_t bytes = key.size() + (version.value ? version.value->size() : 0);
     ++counts_.versions;
     counts_.total_bytes += bytes;
     if (i > 0 && loose[i - 1].key == key) continue;
     if (found.equal) {
-      if (block->TimestampOf(found.row) > version.timestamp) continue;
+      if (own > version.timestamp) continue;
       ASSIGN_OR_RETURN(const absl::string_view hidden, block->ReadValue(found.row, &buffer));
       --counts_.rows;
       counts_.live_bytes -= key.size() + hidden.size();
@@ -230,7 +237,7 @@ absl::StatusOr<uint64_t> EstimateRows(View view, const KeyRange& range) {
     RETURN_IF_ERROR(of_leveldb.view_.database().Judge(
         VisitFileVersions(&of_leveldb.view_, samples[i * samples.size() / lookups].key,
                           runtime::Timestamp::Min(), runtime::Timestamp::Max(),
-                          BlockCaching::kLeave, [&found](const FileRow&) { found = true; })));
+                          BlockCaching::kLeave, [&found](runtime::Timestamp) { found = true; })));
     in_files += found ? 1 : 0;
   }
   const uint64_t hidden = lookups == 0 ? 0 : in_all(of_leveldb.keys_) * in_files / lookups;

@@ -95,7 +95,7 @@ class GarbageWalk {
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix_));
     RETURN_IF_ERROR(VisitFileVersions(&view_, key, runtime::Timestamp::Min(),
                                       TimestampOfDataKey(stored_key), BlockCaching::kFill,
-                                      [&found](const FileRow&) { found = true; }));
+                                      [&found](runtime::Timestamp) { found = true; }));
     return found;
   }
 

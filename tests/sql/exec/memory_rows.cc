@@ -65,7 +65,8 @@ ReadTask MemoryRows::Read(RowRead read) {
 }
 
 void MemoryRows::PutIntoBlocks(size_t block_rows) {
-  storage::RowFileBuilder builder({.cutter = &SqlCutter(), .block_rows = block_rows});
+  storage::RowFileBuilder builder({.cutter = &SqlCutter(), .block_rows = block_rows},
+                                  {.format = storage::FileFormat::kPages});
   for (const auto& [key, value] : rows_) CHECK(builder.Add(key, value).ok());
   const auto file =
       storage::RowFile::InMemory(builder.Finish(), {.adopted = runtime::Timestamp(1)}).value();

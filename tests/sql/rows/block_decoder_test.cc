@@ -197,13 +197,25 @@ TEST(BlockDecoder, OrdinaryRowsAndEntriesAreSmallAndHaveNumbers) {
     const auto block = BlocksOf(rows).at(0);
     const SectionOutline& section = block->outline().sections().at(0);
     EXPECT_EQ(section.rows, 1000);
-    EXPECT_LT(block->body().bytes().size(), index == 3 ? 12'000 : 3000);
+    EXPECT_LT(block->outline().layout().bytes, index == 3 ? 12'000 : 3000);
     EXPECT_EQ(BlockDecoder(&codec).ShareOf(section), Share::kAll);
     EXPECT_EQ(KindsOf(table, codec, section), kinds[index]);
     if (index != 3) EXPECT_EQ(BlockDecoder(&codec).ShapeOf(section, 0).min, -500);
     EXPECT_EQ(BlockDecoder(&codec).ShapeOf(section, 0).max, 499);
     ExpectBlockDecodes(table, codec, *block);
   }
+}
+
+// Some of these keys end like a text, as the hidden ids of rows do.
+TEST(BlockDecoder, LargeIntegerKeysAreReadByColumn) {
+  const Table table = TableOfTypes(20'000, {kBigintType, kBigintType}, 1);
+  const IndexCodec codec(Catalog(1, {}), table, table.primary());
+  FileRows rows;
+  for (int64_t i = 0; i < 500; ++i)
+    PutFileRow(codec, {Datum(0x1234'5678'9a11'0001 + (i << 10)), Datum(i)}, &rows);
+  const auto block = BlocksOf(rows).at(0);
+  EXPECT_EQ(BlockDecoder(&codec).ShareOf(block->outline().sections().at(0)), Share::kAll);
+  ExpectBlockDecodes(table, codec, *block);
 }
 
 Datum ParentKeyOf(const Type& type, int64_t number, runtime::Random* random) {

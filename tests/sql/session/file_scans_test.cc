@@ -35,7 +35,7 @@ class FileScans : public testing::Test {
   FileScans() : cluster_(1, Options()) {
     // A store makes files only once it knows the level.
     for (uint32_t node = 1; node <= txn::TransactionCluster::kNodes; ++node)
-      cluster_.cluster().universe().node(runtime::NodeId(node)).level().Set(runtime::Level::k3);
+      cluster_.cluster().universe().node(runtime::NodeId(node)).level().Set(runtime::Level::k4);
     Run(R"(CREATE TABLE sales (id int PRIMARY KEY, day int, a int, price numeric(8, 2),
              flag char(2), note text);
            CREATE TABLE items (item int PRIMARY KEY, kind text))");

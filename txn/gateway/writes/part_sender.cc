@@ -192,8 +192,10 @@ Task<void> PartSender::MakeFile(GatewayCore* core, std::shared_ptr<Part> part) {
   const GatewayOptions& options = core->options();
   const size_t bytes_max =
       std::max(options.file_bytes_max(), part->rows.records.size()) + kFileOverheadMax;
-  auto make = [part, files = options.files, bytes_max] {
-    absl::StatusOr<std::string> file = MakeFilePart(part->rows.records, files);
+  const bool has_pages = core->world().level().Allows(runtime::feature::kPagedFiles);
+  const auto format = has_pages ? storage::FileFormat::kPages : storage::FileFormat::kWholeBlocks;
+  auto make = [part, files = options.files, format, bytes_max] {
+    absl::StatusOr<std::string> file = MakeFilePart(part->rows.records, files, format);
     return file.ok() && file->size() <= bytes_max ? *std::move(file) : std::string();
   };
   part->file = co_await runtime::RunBlocking(&core->world().blocking(), std::move(make),

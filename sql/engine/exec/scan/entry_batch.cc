@@ -15,6 +15,9 @@ namespace {
 
 // Reading one value of a block costs about as much as this number of values of a whole column.
 constexpr size_t kSingleValueCost = 64;
+// A batch with less than this share of a section's rows reads its strings one by one, and so
+// fetches only their pages.
+constexpr size_t kWholeStringsShare = 4;
 
 // Adds the reader's current column. Most values need no Datum on the way.
 absl::Status AddStoredValue(const Type& type, ColumnReader* reader, ColumnBuilder* builder) {
@@ -136,8 +139,7 @@ absl::StatusOr<EntryView> EntryBatch::EntryAt(size_t row) {
   const uint32_t source = sources_[row];
   if ((source & kSingle) != 0) return SingleAt(source - kSingle);
   EntryView entry;
-  if (!section_->keys.At(block_->body(), source, &key_, &entry.key))
-    return storage::MalformedBlock();
+  if (!section_->keys.At(block_->body(), source, &key_, &entry.key)) return block_->body().Error();
   ASSIGN_OR_RETURN(entry.value, block_->ReadFields(section_->columns, source, &value_));
   return entry;
 }
@@ -205,6 +207,10 @@ absl::StatusOr<ColumnValuesPtr> EntryBatch::SectionColumn(size_t slot, size_t wa
   const EntryLayout::Slot& defined = layout_.slots[slot];
   if (column != nullptr || wanted_rows * kSingleValueCost < section_->rows ||
       PaddedLengthOf(defined.column->type) * section_->rows > kBatchBytes) {
+    return column;
+  }
+  if (size() * kWholeStringsShare < section_->rows &&
+      layout_.blocks.ShapeOf(*section_, defined.position).kind == ColumnShape::Kind::kStrings) {
     return column;
   }
   ASSIGN_OR_RETURN(column, ReadBlockColumn(layout_.blocks, block_, *section_, defined.position,
