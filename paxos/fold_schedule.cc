@@ -3,10 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/base/threshold.h"
+
 namespace paxos {
 namespace {
 
 constexpr uint64_t kFoldChangedShare = 8;
+// A burst is at least this number of changes, and doubles what the group has in LevelDB. Its pass
+// waits only for this share of the time in which a row becomes cold.
+constexpr runtime::Threshold kFoldBurstChanges{16 << 10, 16};
+constexpr int kFoldBurstHaste = 4;
 constexpr int kFoldPatience = 10;
 constexpr int kFoldDoublingsMax = 16;
 // A pass that erases comes at least this share of its period after a start or another pass.
@@ -27,7 +33,11 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
   if (short_of_space && changes_ > 0) return true;
   const runtime::Duration pause = options.erase_period.value_or(since) / kErasePauseShare;
   if (IsErasingDue(now, options) && since >= pause) return true;
+  const bool is_burst = changes_ >= std::max<uint64_t>(examined_, kFoldBurstChanges);
+  if (is_burst && since >= options.cold_after / kFoldBurstHaste) return true;
   if (since < options.cold_after) return false;
+  // The last pass may have found the rows of those changes hot.
+  if (waiting_ && earlier_changes_ > 2 * examined_ / kFoldChangedShare) return true;
   if (short_of_space) return true;
   if (changes_ > 0) {
     return changes_ >= examined_ / kFoldChangedShare || since >= kFoldPatience * options.cold_after;
@@ -41,7 +51,8 @@ std::optional<storage::KeyRange> FoldSchedule::NextRange(runtime::MonotonicTime 
   if (!rest_) {
     rest_ = keys;
     erasing_since_ = IsErasingDue(now, options) ? std::optional(now) : std::nullopt;
-    idle_passes_ = std::exchange(changes_, 0) > 0 ? 0 : idle_passes_ + 1;
+    earlier_changes_ = std::exchange(changes_, 0);
+    idle_passes_ = earlier_changes_ > 0 ? 0 : idle_passes_ + 1;
     examined_ = 0;
     waiting_ = false;
   }

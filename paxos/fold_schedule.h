@@ -2,8 +2,11 @@
 //
 // A pass reads all that the group has in LevelDB. So it waits until the changes since the last pass
 // reach an eighth of that, or for ten times as long as a row needs to become cold. Without changes,
-// the pauses double while versions still wait. With RowFileOptions::erase_period, the first pass and
-// one in each such period *erase*: they rewrite every file that has garbage.
+// the pauses double while versions still wait. A burst of changes gets a pass soon, and another one
+// when its rows have become cold.
+//
+// With RowFileOptions::erase_period, the first pass and one in each such period *erase*: they
+// rewrite every file that has garbage.
 //
 // Place:       a plain value in GarbageCollector.
 #ifndef PAXOS_FOLD_SCHEDULE_H_
@@ -48,7 +51,8 @@ class FoldSchedule {
   // The start of the pass that is erasing, and of the last one that has erased.
   std::optional<runtime::MonotonicTime> erasing_since_;
   std::optional<runtime::MonotonicTime> erased_at_;
-  uint64_t changes_ = 0;  // Since the last pass began.
+  uint64_t changes_ = 0;          // Since the last pass began.
+  uint64_t earlier_changes_ = 0;  // Those that led to the last pass.
   // The sums of the last pass.
   uint64_t examined_ = 0;
   bool waiting_ = true;

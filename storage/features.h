@@ -12,6 +12,7 @@ inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 
 // Release 0.4.0.
 inline constexpr Feature kMending{Level::k4, "mending damaged rows from another replica"};
+inline constexpr Feature kPagedFiles{Level::k4, "a row file with pages"};
 
 }  // namespace runtime::feature
 

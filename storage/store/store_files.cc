@@ -100,13 +100,17 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
   if (!MayFold()) co_return FoldStep();
   // Reads are refused only below the stored horizon, and replays end only below the caller's.
   const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
+  const runtime::ClusterLevel& level = world_.level();
   const FoldRules rules{
       .horizon = horizon,
       .settled = request.settled,
       .cold = std::min(request.settled, EarlierBy(request.now, options_.files.cold_after)),
       .erases = request.erases,
       .makes_files = MakesFiles(),
-      .short_of_space = short_of_space_};
+      .short_of_space = short_of_space_,
+      .format = level.is_set() && level.Allows(runtime::feature::kPagedFiles)
+                    ? FileFormat::kPages
+                    : FileFormat::kWholeBlocks};
   absl::StatusOr<FoldWork> work = co_await runtime::RunBlocking(
       &world_.blocking(),
       [view = std::move(view), epoch = epoch_, range = request.range, rules]() mutable {

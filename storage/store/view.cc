@@ -134,8 +134,8 @@ bool View::HasDeletedRange(const KeyRange& range, runtime::Timestamp at) const {
   return deleted_ != nullptr && std::ranges::any_of(deleted_->Overlapping(range), is_in_force);
 }
 
-absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, stored_iterator(caching));
+absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching, runtime::Timestamp at) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, stored_iterator(caching, at));
   if (deleted_ == nullptr) return it;
   if (tombstones_ == nullptr) {
     tombstones_ = std::make_unique<TombstoneIterator>(it, merged_.get(), deleted_.get());
@@ -143,7 +143,7 @@ absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
   return tombstones_.get();
 }
 
-absl::StatusOr<leveldb::Iterator*> View::stored_iterator(Caching caching) {
+absl::StatusOr<leveldb::Iterator*> View::stored_iterator(Caching caching, runtime::Timestamp at) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(caching));
   if (extents_ == nullptr) return it;
   if (merged_ == nullptr) {
@@ -151,6 +151,7 @@ absl::StatusOr<leveldb::Iterator*> View::stored_iterator(Caching caching) {
         it, extents_.get(), &database_->row_files().opener(),
         caching == Caching::kFill ? BlockCaching::kFill : BlockCaching::kLeave);
   }
+  merged_->LeaveOutReplaced(at);
   return merged_.get();
 }
 
@@ -202,11 +203,10 @@ absl::Status View::FindInFiles(absl::string_view key, runtime::Timestamp at,
   if (*newest && (*newest)->timestamp == at) return absl::OkStatus();
   const runtime::Timestamp oldest =
       *newest ? (*newest)->timestamp + runtime::Duration(1) : runtime::Timestamp::Min();
-  const auto keep = [newest](FileRow row) {
-    if (*newest && (*newest)->timestamp >= row.timestamp) return;
-    *newest = Version{row.timestamp, std::move(row.value)};
-  };
-  return database_->Judge(VisitFileVersions(this, key, oldest, at, BlockCaching::kFill, keep));
+  ASSIGN_OR_RETURN(std::optional<FileRow> row,
+                   database_->Judge(FindNewestInFiles(this, key, {oldest, at})));
+  if (row) *newest = Version{row->timestamp, std::move(row->value)};
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
@@ -239,6 +239,8 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
     if (!absl::StartsWith(ToView(it->key()), prefix)) break;
+    // The value of a file's row is empty if its page could not be read.
+    if (it->value().empty()) RETURN_IF_ERROR(IteratorStatus());
     ASSIGN_OR_RETURN(Version version, CurrentVersion(*it, key));
     versions.push_back(std::move(version));
   }

@@ -159,10 +159,13 @@ class View {
   };
   Writes writes() const { return writes_; }
   enum class Caching { kFill, kLeave };
-  absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
+  // From its next seek on, it may leave out versions that have a newer one at or below `at`.
+  absl::StatusOr<leveldb::Iterator*> iterator(Caching caching,
+                                              runtime::Timestamp at = runtime::Timestamp::Min());
   // The same without the tombstones of deleted ranges, and also without the rows of files. Moving
   // one of the three iterators moves the others.
-  absl::StatusOr<leveldb::Iterator*> stored_iterator(Caching caching);
+  absl::StatusOr<leveldb::Iterator*> stored_iterator(
+      Caching caching, runtime::Timestamp at = runtime::Timestamp::Min());
   absl::StatusOr<leveldb::Iterator*> leveldb_iterator(Caching caching);
   const ExtentSet& extents() const;
   const DeletedRanges& deleted_ranges() const;

@@ -26,11 +26,14 @@ class MergedIterator::Cursor {
   }
   RowFileIterator& rows() { return *rows_; }
 
-  void Seek(absl::string_view target, bool forward) {
+  void Seek(absl::string_view target, bool forward, runtime::Timestamp read_at) {
+    read_at_ = read_at;
     forward_ = forward;
     extent_ = forward ? layer_.FirstAfterStored(target) : layer_.LastBeforeStored(target);
     waits_ = true;
-    if (ended() || (forward ? target <= position() : target >= position()) || !Open()) return;
+    if (ended() || (forward ? target <= position() : target >= position())) return;
+    if (IsReplaced()) return Leave();
+    if (!Open()) return;
     const Key near = KeyNear(target);
     SeekRow(forward ? std::max(near, extent().keys.start)
                     : std::min(KeyAfter(near), extent().keys.end));
@@ -38,6 +41,7 @@ class MergedIterator::Cursor {
   }
 
   void Enter() {
+    if (IsReplaced()) return Leave();
     if (Open()) SeekRow(forward_ ? extent().keys.start : extent().keys.end);
   }
 
@@ -55,6 +59,7 @@ class MergedIterator::Cursor {
 
  private:
   const Extent& extent() const { return *extent_; }
+  bool IsReplaced() const { return extent().file->form.IsReplacedAt(read_at_); }
 
   bool Open() {
     if (extent().file.get() == opened_) return true;
@@ -112,6 +117,7 @@ class MergedIterator::Cursor {
   const BlockCaching caching_;
   absl::Status& status_;
   bool forward_ = true;
+  runtime::Timestamp read_at_;
   const Extent* extent_ = nullptr;
   bool waits_ = true;
   const StoredFile* opened_ = nullptr;
@@ -162,7 +168,7 @@ void MergedIterator::Prev() {
 
 void MergedIterator::SeekInFiles(absl::string_view target, bool forward) {
   forward_ = forward;
-  for (const std::unique_ptr<Cursor>& cursor : cursors_) cursor->Seek(target, forward);
+  for (const std::unique_ptr<Cursor>& cursor : cursors_) cursor->Seek(target, forward, read_at_);
   FindNearest();
   Choose();
 }

@@ -103,7 +103,7 @@ class GarbageWalk {
     if (!view_.CheckIntact({key, KeyAfter(key)}).ok()) return true;
     RETURN_IF_ERROR(VisitFileVersions(&view_, key, runtime::Timestamp::Min(),
                                       TimestampOfDataKey(stored_key), BlockCaching::kFill,
-                                      [&found](const FileRow&) { found = true; }));
+                                      [&found](runtime::Timestamp) { found = true; }));
     return found;
   }
 
