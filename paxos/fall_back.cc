@@ -111,8 +111,27 @@ void Mark(GroupId id, const KeySet& rows, storage::GenerationWriter* to) {
   to->Delete(storage::AppliedKey(id));
 }
 
+// The groups that have nothing but a rescue's mark, and that one of `copies` has yet to split off.
+// The mark would keep the split from writing their first state.
+std::vector<GroupId> MarkedBeforeBirth(const SetAsideCopies& copies, const ReplicaCensus& census,
+                                       const std::vector<StoredGroup>& stored) {
+  std::vector<GroupId> marked;
+  for (const StoredGroup& one : stored) {
+    if (!one.applied.empty() || !one.install || one.install->snapshot != 0) continue;
+    const auto replica = census.replicas.find(one.group);
+    if (replica == census.replicas.end() || replica->second.founding == nullptr) continue;
+    const Founding& founding = *replica->second.founding;
+    const auto parent = copies.find(founding.parent);
+    if (parent != copies.end() && parent->second.state.slot < founding.parent_slot &&
+        one.install->keys.empty() && !copies.contains(one.group)) {
+      marked.push_back(one.group);
+    }
+  }
+  return marked;
+}
+
 absl::Status WriteCopies(const SetAsideCopies& copies, const HeldRows& held,
-                         storage::GenerationWriter* to) {
+                         const std::vector<GroupId>& unborn, storage::GenerationWriter* to) {
   Damage damage = to->recorded_damage();
   const auto erase = [&](const KeyRange& stored) {
     damage = storage::DamageOutside(damage, stored);
@@ -131,7 +150,9 @@ absl::Status WriteCopies(const SetAsideCopies& copies, const HeldRows& held,
       RETURN_IF_ERROR(to->Copy(copy.files.get(), stored));
     }
   }
+  for (const GroupId id : unborn) RETURN_IF_ERROR(erase(storage::StoredState(id)));
   // The copies take effect with this last batch.
+  for (const GroupId id : unborn) to->Delete(storage::GroupKey(id));
   for (const auto& [id, copy] : copies) {
     to->Put(storage::GroupKey(id), storage::EncodeGroupRecord({copy.horizon, std::nullopt}));
     to->Put(storage::AppliedKey(id), EncodeAppliedState(copy.state));
@@ -185,7 +206,8 @@ absl::StatusOr<TakenBack> TakeBack(leveldb::Env* files, const storage::StoreOpti
   ASSIGN_OR_RETURN(const std::vector<StoredGroup> stored, to.Groups());
   ASSIGN_OR_RETURN(copies, ChooseCopies(std::move(copies), census, stored, to.recorded_damage()));
   ASSIGN_OR_RETURN(const HeldRows held, RowsHeldBy(stored));
-  if (!copies.empty()) RETURN_IF_ERROR(WriteCopies(copies, held, &to));
+  const std::vector<GroupId> unborn = MarkedBeforeBirth(copies, census, stored);
+  if (!copies.empty()) RETURN_IF_ERROR(WriteCopies(copies, held, unborn, &to));
   TakenBack taken;
   for (const auto& [id, copy] : copies) taken[id] = copy.generation;
   return taken;
