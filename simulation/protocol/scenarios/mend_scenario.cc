@@ -128,13 +128,13 @@ class MendStory {
   void Run() {
     constexpr int kRounds = 3;
     for (int round = 1; round <= kRounds && Settle(); ++round) {
-      Write(round == 1 ? 700 : 150, 0ms);
+      Write(round == 1 ? 500 : 50, 0ms);
       while (Settle() && HasWholeLog()) Write(20, 20ms);
       if (!universe_.violation().ok()) break;
       // One follower lacks the newest rows when the others ask for them.
       const NodeId slow = options_.nodes[random_.Next() % 3];
-      if (slow != Leader()) habits_[slow].applies_from = universe_.now() + 4s;
-      Write(100, 0ms);
+      if (slow != Leader()) habits_[slow].applies_from = universe_.now() + 6s;
+      Write(300, 0ms);  // They fill a table.
       universe_.RunFor(random_.Uniform(300ms, 1500ms));
       Write(30, 0ms);
       Strike(/*same_rows=*/round == kRounds && random_.Chance(0.5));
