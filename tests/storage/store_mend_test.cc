@@ -15,6 +15,7 @@
 #include "storage/repair/mend.h"
 #include "storage/repair/verify.h"
 #include "storage/store/database.h"
+#include "storage/store/deleted_ranges.h"
 #include "storage/store/scans/range_scan.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
@@ -140,6 +141,21 @@ TEST_P(MendTest, ARangeThatWasErasedHereDoesNotComeBack) {
   for (KeySet rest; !rest.empty();) rest = rest.Without(Mend(rest[0], deleted).value());
   View view = damaged_.NewView();
   EXPECT_TRUE(ScanAll(&view, {.range = {}, .at = deleted}).value().empty()) << "TX-DROP";
+}
+
+TEST_P(MendTest, ADeletedRangeIsErasedAroundItsDamage) {
+  const KeySet refused = FlipAndInspect();
+  const runtime::Timestamp deleted(int64_t{1} << 40U);
+  ApplyBatch batch = damaged_.NewBatch();
+  batch.DeleteRange(StoreRig::kGroup, {}, deleted);
+  ASSERT_TRUE(damaged_.Write(std::move(batch)).ok());
+  while (
+      damaged_.Run(damaged_.store().EraseDeleted(StoreRig::kGroup, {}, deleted)).value().resume) {
+  }
+  const View view = damaged_.NewView();
+  std::vector<KeyRange> left;
+  for (const auto& range : view.deleted_ranges().all()) left.push_back(range->keys);
+  EXPECT_EQ(KeySet::Of(left), refused);
 }
 
 TEST_P(MendTest, OnlyTheKeysOfBadBlocksAreRefused) {

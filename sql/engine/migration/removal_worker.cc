@@ -81,9 +81,11 @@ Task<absl::StatusOr<bool>> IsLargeRange(txn::Gateway* gateway, txn::KeyRange ran
   if (gateway->experiments().Buggify("sql.small_range_deleted")) co_return true;
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
   txn::ScanQuery query{.range = std::move(range), .rows_max = kRangeEntriesMin};
-  CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
-                      co_await reads->ScanWith(std::move(query), nullptr));
-  co_return page.rest.has_value();
+  const absl::StatusOr<txn::ScanPage> page = co_await reads->ScanWith(std::move(query), nullptr);
+  // Damaged rows can be deleted only with their range.
+  if (storage::IsOnlyCopyDamaged(page.status())) co_return true;
+  CO_RETURN_IF_ERROR(page.status());
+  co_return page->rest.has_value();
 }
 
 // Deletes the rows in `range`. If `only` is not null, it keeps those of other indexes.
@@ -172,13 +174,19 @@ Task<void> RemovalWorker::Run() {
 
 Task<absl::Status> RemovalWorker::RemoveAll() {
   CO_ASSIGN_OR_RETURN(const std::vector<RemovedIndex> removals, co_await ReadRemovals(&gateway_));
+  absl::Status damage;  // It holds up only its own removal.
   for (const RemovedIndex& removed : removals) {
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(removed.from));
     gateway_.experiments().Probe("sql.wait.removal");
-    CO_RETURN_IF_ERROR(co_await RemoveEntries(&gateway_, removed));
+    const absl::Status deleted = co_await RemoveEntries(&gateway_, removed);
+    if (storage::IsOnlyCopyDamaged(deleted)) {
+      damage = deleted;
+      continue;
+    }
+    CO_RETURN_IF_ERROR(deleted);
     CO_RETURN_IF_ERROR(co_await FinishRemoval(&gateway_, removed));
   }
-  co_return absl::OkStatus();
+  co_return damage;
 }
 
 }  // namespace sql

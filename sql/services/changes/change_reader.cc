@@ -173,18 +173,30 @@ Task<absl::Status> ChangeReader::CompareCatalogs(Timestamp committed) {
 }
 
 Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
-  std::map<storage::Key, storage::Key> ranges;
-  for (const auto& [start, tables] : eras_) {
-    for (storage::KeyRange& range : tables->Ranges())
-      ranges.emplace(std::move(range.start), std::move(range.end));
-    if (start > end_) AddFormerRanges(*TablesAt(start - runtime::Duration(1)), *tables, &ranges);
+  // A range is read only until it leaves the stream. Afterwards all its rows may be deleted.
+  std::map<storage::Key, std::pair<storage::Key, Timestamp>> spans;
+  for (auto era = eras_.begin(); era != eras_.end(); ++era) {
+    const auto& [start, tables] = *era;
+    std::map<storage::Key, storage::Key> former;
+    if (start > end_) AddFormerRanges(*TablesAt(start - runtime::Duration(1)), *tables, &former);
+    for (const auto& [first, end] : former) spans[first] = {end, start};
+    const Timestamp until = std::next(era) == eras_.end() ? through : std::next(era)->first;
+    for (const storage::KeyRange& range : tables->Ranges()) spans[range.start] = {range.end, until};
   }
   if (reads_messages_) {
-    storage::KeyRange range = EventsOf(frame_.session().scope.database());
-    ranges.emplace(std::move(range.start), std::move(range.end));
+    const storage::KeyRange range = EventsOf(frame_.session().scope.database());
+    spans[range.start] = {range.end, through};
   }
-  storage::VersionQuery query{.ranges = {}, .after = end_, .with_previous = true};
-  for (const auto& [start, end] : ranges) query.ranges.push_back({start, end});
+  std::map<Timestamp, std::vector<storage::KeyRange>> by_end = {{through, {}}};
+  for (const auto& [first, span] : spans) by_end[span.second].push_back({first, span.first});
+  for (auto& [until, ranges] : by_end)  // Only this call has the map.
+    CO_RETURN_IF_ERROR(co_await ReadVersions(std::move(ranges), until));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ChangeReader::ReadVersions(std::vector<storage::KeyRange> ranges,
+                                              Timestamp through) {
+  storage::VersionQuery query{.ranges = std::move(ranges), .after = end_, .with_previous = true};
   txn::Gateway& gateway = frame_.session().database.gateway();
   const auto reads = gateway.BeginReadOnly(txn::ReadBound::At(through));
   txn::VersionReader versions = txn::ReadShardsAtOnce(reads.get(), gateway.map(), std::move(query));

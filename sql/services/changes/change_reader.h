@@ -59,6 +59,8 @@ class ChangeReader {
   // Finds the tables that the commit of a catalog version has created, truncated or rewritten.
   runtime::Task<absl::Status> CompareCatalogs(runtime::Timestamp committed);
   runtime::Task<absl::Status> ReadRows(runtime::Timestamp through);
+  runtime::Task<absl::Status> ReadVersions(std::vector<storage::KeyRange> ranges,
+                                           runtime::Timestamp through);
   absl::Status Add(const storage::KeyVersion& version);
   absl::Status CheckPublicationsExist(const Catalog& catalog) const;
   const TablesPtr& TablesAt(runtime::Timestamp timestamp) const;

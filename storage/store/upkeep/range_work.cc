@@ -18,6 +18,7 @@
 #include "storage/store/extents/merged_iterator.h"
 #include "storage/store/extents/row_files.h"
 #include "storage/store/guards/key_order.h"
+#include "storage/store/guards/known_damage.h"
 #include "storage/store/scans/key_walk.h"
 #include "storage/store/stored_key.h"
 
@@ -294,15 +295,16 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
 
 absl::Status FindDeleted(View* view, const KeySet& keys, runtime::Timestamp horizon,
                          RangeWork* work) {
+  const KeySet damaged = DamagedRows(view->damage() == nullptr ? Damage() : view->damage()->All());
   for (const DeletedRanges::Entry& range : view->deleted_ranges().all()) {
     if (range->times.front() > horizon) continue;
     const KeySet own = keys.Within(range->keys);
     // Damaged versions may read well again (PX-PASSING), and must then still be hidden.
-    const auto is_intact = [view](const KeyRange& one) { return view->CheckIntact(one).ok(); };
-    if (!std::ranges::all_of(own, is_intact)) continue;
+    const KeySet intact = own.Without(damaged);
+    if (intact.empty() && !own.empty()) continue;
     const runtime::Timestamp deleted = *std::prev(std::ranges::upper_bound(range->times, horizon));
     work->step.resume = "";
-    if (!own.empty()) return Erasure(view, own[0], deleted, work).Run();
+    if (!own.empty()) return Erasure(view, intact[0], deleted, work).Run();
     work->batch.EditRanges({RangeEdit::Kind::kForget, view->group(), range->keys, deleted});
     break;
   }
