@@ -82,9 +82,9 @@ TEST(FoldTest, ABurstGetsAPassSoonAndAnotherWhenItsRowsAreCold) {
   const auto pass_after = [&](runtime::Duration pause) {
     now = now + pause;
     if (!schedule.IsDue(now, options, /*short_of_space=*/false)) return false;
-    schedule.Stepped(schedule.NextRange(now, keys).value(),
+    schedule.Stepped(schedule.NextRange(now, options, keys).value(),
                      {.rest = {}, .examined = 100'000, .waiting = 1});
-    return !schedule.NextRange(now, keys);
+    return !schedule.NextRange(now, options, keys);
   };
   schedule.Changed(100'000);
   EXPECT_FALSE(pass_after(1s));
