@@ -1,6 +1,7 @@
 #include "paxos/fold_schedule.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "runtime/base/threshold.h"
@@ -15,6 +16,8 @@ constexpr runtime::Threshold kFoldBurstChanges{16 << 10, 16};
 constexpr int kFoldBurstHaste = 4;
 constexpr int kFoldPatience = 10;
 constexpr int kFoldDoublingsMax = 16;
+// Even a group without changes has passes, since a new level of the cluster brings a new format.
+constexpr runtime::Duration kFoldPauseMax = std::chrono::hours(1);
 // A pass that erases comes at least this share of its period after a start or another pass.
 constexpr int kErasePauseShare = 16;
 
@@ -38,7 +41,7 @@ bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptio
   if (since < options.cold_after) return false;
   // The last pass may have found the rows of those changes hot.
   if (waiting_ && earlier_changes_ > 2 * examined_ / kFoldChangedShare) return true;
-  if (short_of_space) return true;
+  if (short_of_space || since >= kFoldPauseMax) return true;
   if (changes_ > 0) {
     return changes_ >= examined_ / kFoldChangedShare || since >= kFoldPatience * options.cold_after;
   }

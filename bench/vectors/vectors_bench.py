@@ -31,7 +31,7 @@ from servers import Isochron, PostgreSql, Server  # noqa: E402
 
 RECALL = 0.95
 DEFAULT_EFFORT, HIGHEST_EFFORT = 40, 1000  # Values of hnsw.ef_search.
-FOLDED_AFTER_SECONDS = 130  # A row must be a minute old, and the store looks once a minute.
+FOLDED_AFTER_SECONDS = 130  # A row must be cold, and the store looks only now and then.
 ROWS_PER_TRANSACTION = 1000
 ROUNDS = 9
 Cursor = psycopg2.extensions.cursor

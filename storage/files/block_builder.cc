@@ -135,7 +135,10 @@ size_t BlockBuilder::weight() const {
 bool BlockBuilder::is_full() const {
   if (row_bytes_ + kFileRowBytesMax > kBlockRowBytesMax) return true;
   if (format_ == FileFormat::kWholeBlocks) return weight() >= kBlockWeightMax;
-  return cells_ >= kBlockCellsMax || forms_ >= kBlockFormsMax;
+  // Damage costs a whole block, and so a mend must find one sound copy of it.
+  constexpr size_t kStringBytesOfBlock = 384 << 10;
+  return cells_ >= kBlockCellsMax || forms_ >= kBlockFormsMax ||
+         string_bytes_ >= kStringBytesOfBlock;
 }
 
 void BlockBuilder::Cut(absl::string_view value) {

@@ -57,7 +57,9 @@ absl::Status RowFileBuilder::Add(absl::string_view key, absl::string_view value,
 
 absl::Status RowFileBuilder::AddBlock(const RowFile& file, size_t number) {
   const BlockEntry& entry = file.blocks()[number];
-  if (file.form() != form_) return absl::InvalidArgumentError("the row files differ in form");
+  if (file.form().format != form_.format) {
+    return absl::InvalidArgumentError("the row files differ in format");
+  }
   if (!empty() && entry.first_key <= last_key_) return FileKeysOutOfOrder();
   ASSIGN_OR_RETURN(const BlockBytes block, file.ReadStoredBlock(number));
   FinishBlock();

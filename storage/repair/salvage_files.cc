@@ -97,8 +97,11 @@ absl::Status Salvage::ForEachFile(const KeyRange& stored, const RowFileOptions& 
   for (const std::shared_ptr<const Extent>& extent : extents_->Overlapping(*rows)) {
     const absl::StatusOr<std::shared_ptr<const RowFile>> file = opener_->Open(*extent->file);
     RETURN_IF_ERROR(AsSecondRead(file.status()));
+    // If the newer versions of a history file's rows are given up, all reads must find those rows.
+    const bool keeps_history = DamageIn(damage_, extent->stored).empty();
     for (KeyRange keys = extent->Within(*rows); !keys.empty();) {
-      absl::StatusOr<std::string> bytes = CopyFileRows(**file, options, kCopiedFileBytes, &keys);
+      absl::StatusOr<std::string> bytes =
+          CopyFileRows(**file, options, kCopiedFileBytes, &keys, keeps_history);
       RETURN_IF_ERROR(AsSecondRead(bytes.status()));
       if (!bytes->empty()) RETURN_IF_ERROR(visit(*std::move(bytes)));
     }

@@ -12,7 +12,8 @@ import unittest
 
 from disks_test import (DIGESTS, ISOCHRON, ROWS, digests, flip_bit, get, load, load_row_files, psql,
                         readyz, repair, store_files, wait_for_log_cut, wide_rows)
-from node_process import LIMIT, Node, start_cluster, until
+from node_process import LIMIT, start_cluster, until
+from node_process import NodeWithoutFolding as Node
 
 COUNT = "SELECT count(pad) FROM wide"
 

@@ -366,18 +366,19 @@ TEST(RowFile, ALookupAndAScanOfOneColumnReadLittleAtAnyWidth) {
     size_t text_bytes;
     CostsOfReads::Cost lookup;
     size_t scanned_bytes_of_row;
+    size_t blocks = 2;  // Long strings end a block early.
   };
-  for (const Case& most : {Case{1, 180, {10'000, 3}, 5}, Case{32, 700, {26'000, 6}, 22},
+  for (const Case& most : {Case{1, 180, {10'000, 3}, 5}, Case{32, 700, {26'000, 6}, 22, 8},
                            Case{100, 100, {24'000, 6}, 56}}) {
     SCOPED_TRACE(most.numbers);
     CostsOfReads costs(most.numbers, most.text_bytes);
-    EXPECT_EQ(costs.file().blocks().size(), 2);
+    EXPECT_EQ(costs.file().blocks().size(), most.blocks);
     const CostsOfReads::Cost lookup = costs.OfLookup();
     EXPECT_LE(lookup.bytes, most.lookup.bytes);
     EXPECT_LE(lookup.reads, most.lookup.reads);
     const CostsOfReads::Cost scan = costs.OfScanOfOneColumn();
     EXPECT_LE(scan.bytes, most.scanned_bytes_of_row * CostsOfReads::kRows);
-    EXPECT_EQ(scan.reads, 4) << "the head and one run of pages, for each block";
+    EXPECT_EQ(scan.reads, 2 * most.blocks) << "the head and one run of pages, for each block";
   }
 }
 

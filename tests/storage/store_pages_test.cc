@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "storage/repair/salvage.h"
 #include "storage/store/extents/file_rows.h"
 #include "storage/store/extents/row_files.h"
 #include "storage/store/snapshots/range_snapshot.h"
@@ -175,6 +177,44 @@ TEST_F(StorePagesTest, ASnapshotKeepsAHistoryFileAsOne) {
   EXPECT_EQ(view.extents().all()[1]->file->form, (FileForm{FileFormat::kPages, Timestamp(20)}));
   EXPECT_EQ(view.Get(KeyOf(601), Timestamp(19)).value()->value, "from a file");
   EXPECT_EQ(view.Get(KeyOf(601), Timestamp(20)).value()->value, "second");
+}
+
+TEST_F(StorePagesTest, FilesWithMuchHistoryAreNotJoined) {
+  Put(0, 4000, 5, std::string(200, 'x'));
+  ASSERT_GE(CollectAndFold(1), 3900u);
+  Put(0, 4000, 20, "0");
+  for (int pass = 0; pass < 4; ++pass) CollectAndFold(10);
+  EXPECT_GT(HistoryFiles(), 5);
+  EXPECT_EQ(CountFiles([](const StoredFile& file) { return file.row_bytes > 100'000; }), 0);
+  EXPECT_EQ(CollectAndFold(10), 0u);
+}
+
+TEST_F(StorePagesTest, AnErasingPassFindsTheGarbageInAHistoryFile) {
+  ASSERT_TRUE(Adopt(0, 1200, 5).ok());
+  Put(100, 300, 20);
+  Put(600, 800, 40);
+  ASSERT_EQ(CollectAndFold(10), 1600u);
+  EXPECT_EQ(CollectAndErase(30), 1400u);
+  EXPECT_EQ(rig_.NewView().Versions(KeyOf(200), kLater, 9).value().size(), 1u);
+  auto step = rig_.store().CollectGarbage(StoreRig::kGroup, {}, Timestamp(30), "");
+  EXPECT_EQ(rig_.Run(std::move(step)).value().newest, Timestamp(40)) << "only a file has that row";
+}
+
+TEST_F(StorePagesTest, HistoryCountsAsOrdinaryRowsWhereTheNewerOnesAreLost) {
+  ASSERT_TRUE(Adopt(0, 1200, 5).ok());
+  PutEach(3, 1200, 20, "second");
+  ASSERT_EQ(CollectAndFold(10), 1600u);
+  SpoilFiles([](const StoredFile& file) { return !file.form.is_history(); });
+  const std::string generation = (*rig_.store().database())->directory();
+  rig_.Close();
+  const auto salvage = Salvage::Open(&rig_.world().files(), generation, Salvage::Logs::kPrefix);
+  std::vector<FileForm> forms;
+  const auto note = [&forms](std::string bytes) {
+    forms.push_back(RowFile::InMemory(std::move(bytes), {}).value()->form());
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(salvage.value()->ForEachFile(StoredData({}), {}, note).ok());
+  EXPECT_EQ(forms, std::vector{FileForm{FileFormat::kPages}});
 }
 
 TEST_F(StorePagesTest, AGrowingTableIsFoldedBySizeBeforeItIsCold) {

@@ -187,8 +187,9 @@ absl::Status PlaceFiles(Database* database, ApplyBatch* batch) {
 // --- Copying ---
 
 absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptions& options,
-                                         size_t bytes_max, KeyRange* keys) {
-  RowFileBuilder builder({.cutter = options.cutter, .block_rows = options.block_rows}, file.form());
+                                         size_t bytes_max, KeyRange* keys, bool keeps_history) {
+  RowFileBuilder builder({.cutter = options.cutter, .block_rows = options.block_rows},
+                         keeps_history ? file.form() : FileForm{file.form().format});
   const std::vector<BlockEntry>& blocks = file.blocks();
   size_t next = file.FindBlock(keys->start);
   const auto has_more = [&] { return next < blocks.size() && blocks[next].first_key < keys->end; };

@@ -54,9 +54,11 @@ absl::Status PlaceFiles(Database* database, ApplyBatch* batch);
 
 // Makes a file of the first rows of `file` in `*keys`, whose start it advances past them. It takes
 // whole blocks without decoding them, until it has `bytes_max`. Returns "" if there is no row. The
-// copy has the form of `file`, so it needs no level that the cluster has not reached.
+// copy has the format of `file`, so it needs no level that the cluster has not reached. It is a
+// history file if `file` is one, unless `keeps_history` is false.
 absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptions& options,
-                                         size_t bytes_max, KeyRange* keys);
+                                         size_t bytes_max, KeyRange* keys,
+                                         bool keeps_history = true);
 
 }  // namespace storage
 

@@ -64,10 +64,20 @@ class FoldPlanner {
   void EndAt(const Key& end) {
     if (end > plan_.keys.start && plan_.keys.Contains(end)) plan_.keys.end = end;
   }
+  // A rewrite also holds the history of its keys in memory, so that counts too.
   bool IsSmall(const Extent& extent) const {
-    return extent.file->row_bytes < options_.fold_bytes / kSmallFileShare;
+    const uint64_t small = options_.fold_bytes / kSmallFileShare;
+    uint64_t bytes = extent.file->row_bytes;
+    if (bytes >= small) return false;
+    for (const auto& history : HistoryIn(extent.keys)) bytes += history->file->row_bytes;
+    return bytes < small;
   }
-  // History files follow the files that they overlap, and shape no step themselves.
+  Extents HistoryIn(const KeyRange& keys) const {
+    Extents found = view_.extents().Overlapping(keys);
+    std::erase_if(found, IsCurrent);
+    return found;
+  }
+  // History files follow the files that they overlap.
   static bool IsCurrent(const std::shared_ptr<const Extent>& extent) {
     return !extent->file->form.is_history();
   }
@@ -75,9 +85,20 @@ class FoldPlanner {
     return std::ranges::count_if(view_.extents().Overlapping(extent.Within(range)), IsCurrent) > 1;
   }
 
+  using BlockEnds = std::vector<std::pair<Key, size_t>>;  // The key after each, and its size.
+  absl::Status ListBlocks(const Extent& extent, const KeyRange& keys, BlockEnds* blocks) const {
+    ASSIGN_OR_RETURN(const auto file, opener_.Open(*extent.file));
+    for (size_t i = file->FindBlock(keys.start); i < file->blocks().size(); ++i) {
+      const BlockEntry& block = file->blocks()[i];
+      if (block.first_key >= keys.end) break;
+      blocks->emplace_back(std::min(KeyAfter(block.last_key), keys.end), block.row_bytes);
+    }
+    return absl::OkStatus();
+  }
+
   // A file that is in good shape has a step of its own. Other files are taken up to a size.
   absl::Status EndByFiles() {
-    std::vector<std::pair<Key, size_t>> blocks;  // The key after each, and its size.
+    BlockEnds blocks;
     size_t count = 0;
     for (const auto& extent : view_.extents().Overlapping(plan_.keys)) {
       if (!plan_.keys.Contains(std::max(extent->keys.start, plan_.keys.start))) break;
@@ -87,12 +108,11 @@ class FoldPlanner {
         EndAt(extent->keys.start > plan_.keys.start ? extent->keys.start : extent->keys.end);
         break;
       }
-      ASSIGN_OR_RETURN(const auto file, opener_.Open(*extent->file));
       const KeyRange keys = extent->Within(plan_.keys);
-      for (size_t i = file->FindBlock(keys.start); i < file->blocks().size(); ++i) {
-        const BlockEntry& block = file->blocks()[i];
-        if (block.first_key >= keys.end) break;
-        blocks.emplace_back(std::min(KeyAfter(block.last_key), keys.end), block.row_bytes);
+      RETURN_IF_ERROR(ListBlocks(*extent, keys, &blocks));
+      for (const auto& history : HistoryIn(keys)) {
+        if (history->file->form.IsReplacedAt(rules_.horizon)) continue;
+        RETURN_IF_ERROR(ListBlocks(*history, history->Within(keys), &blocks));
       }
       std::ranges::sort(blocks);
       size_t bytes = 0;
@@ -129,6 +149,7 @@ class FoldPlanner {
       std::optional<runtime::Timestamp> at_horizon;  // The version that a read there finds.
       for (; it->Valid() && it->key().starts_with(prefix); it->Next(), ++versions) {
         const runtime::Timestamp at = TimestampOfDataKey({it->key().data(), it->key().size()});
+        if (!at_horizon && versions > 0 && versions <= history_files_) bytes += it->value().size();
         if (!at_horizon && at <= rules_.horizon) at_horizon = at;
       }
       if (at_horizon && (rules_.erases || rules_.short_of_space)) NoteOverride({key, *at_horizon});
@@ -260,6 +281,9 @@ class FoldPlanner {
       if (share.rows == 0)
         plan_.empty_extents.push_back({extent->Within(plan_.keys), extent->file->number});
       if (share.rows > 0 && IsCurrent(extent)) sized.emplace_back(share.rows, extent.get());
+      // A history file has garbage before all its rows are.
+      const bool may_erase = rules_.erases && !IsCurrent(extent);
+      is_overdue_ = is_overdue_ || (may_erase && extent->file->oldest <= rules_.horizon);
       file_rows_ += share.rows;
       has_old_format_ = has_old_format_ || extent->file->form.format < rules_.format;
     }
@@ -284,7 +308,7 @@ class FoldPlanner {
   absl::Status Decide() {
     RETURN_IF_ERROR(CountDoubtful());
     RETURN_IF_ERROR(CountFileRows());
-    if (drops_history_) {
+    if (drops_history_ && !rules_.erases) {
       // Dropping it frees most garbage without a rewrite. The next pass sees what is left.
       plan_.loose += 1 + movable_ + deletions_;
       return absl::OkStatus();

@@ -276,6 +276,10 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->leveldb_iterator(View::Caching::kLeave));
   const KeyRange stored = StoredData(range);
   const uint64_t comparisons = KeyComparisons();
+  // The horizon must also pass the rows of files, or their history would stay in an idle group.
+  for (const auto& extent : resume.empty() ? view->extents().Overlapping(range) : Extents()) {
+    work->step.newest = std::max(work->step.newest, extent->file->newest);
+  }
   GarbageWalk garbage(view, it, stored.end, horizon, work);
   const absl::Status walked = garbage.Run(std::max(resume, stored.start));
   RETURN_IF_ERROR(view->IteratorStatus());
