@@ -232,7 +232,9 @@ class RowFiles(LoadedNode):
         said = self.expect_refusal()
         first, last = map(int, re.search(r"wide from \((\d+)\) to .*?\((\d+)\)", said).groups())
         self.assertIn("XX001", psql(self.node, f"SELECT pad FROM wide WHERE id = {last}"))
-        self.assertIn("XX001", psql(self.node, f"INSERT INTO wide VALUES ({first}, '')"))
+        self.assertIn("XX001", psql(self.node, f"INSERT INTO wide VALUES ({last}, '')"))
+        # The shard's cache may still have the first row, and then knows of the duplicate.
+        self.assertRegex(psql(self.node, f"INSERT INTO wide VALUES ({first}, '')"), "XX001|23505")
         others = f"SELECT count(pad) FROM wide WHERE id < {first}"
         self.assertEqual(str(first), psql(self.node, others))
         self.assertIn(f"wide from ({first})", self.repair_and_start())

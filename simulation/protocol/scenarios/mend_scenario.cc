@@ -44,6 +44,7 @@ constexpr size_t kMendedKeyBytes = 3;
 // Replicas differ in these, so that a sender may have collected more or less, and may be behind.
 struct ReplicaHabits {
   runtime::Duration retention{0};
+  bool checkpoints = false;  // Otherwise a replay writes the newest rows again.
   runtime::MonotonicTime applies_from = runtime::MonotonicTime::Min();
 };
 
@@ -73,7 +74,7 @@ class RowsWithHistory final : public paxos::StateMachine {
     }
     co_return absl::OkStatus();
   }
-  bool NeedsCheckpoint() const override { return false; }
+  bool NeedsCheckpoint() const override { return habits_.checkpoints; }
   void Applied(paxos::Slot, runtime::Timestamp at) override { applied_ = at; }
   void StateLost() override {}
   void LeadershipGained(paxos::Ballot) override {}
@@ -117,6 +118,7 @@ class MendStory {
       const NodeId node = member.node;
       if (member.has_rows()) damaged_.emplace(node, storage::KeySet::None());
       habits_[node].retention = OneOf<runtime::Duration>(&random_, {0ms, 300ms, 3s, 1h});
+      habits_[node].checkpoints = random_.Chance(0.7);
       const auto program = [this, node](runtime::World&) {
         return std::make_unique<MendingNode>(&universe_, &universe_.node(node), &foundings_,
                                              options_, &habits_[node]);
@@ -128,16 +130,18 @@ class MendStory {
   void Run() {
     constexpr int kRounds = 3;
     for (int round = 1; round <= kRounds && Settle(); ++round) {
-      Write(round == 1 ? 700 : 150, 0ms);
+      Write(round == 1 ? 500 : 50, 0ms);
       while (Settle() && HasWholeLog()) Write(20, 20ms);
       if (!universe_.violation().ok()) break;
-      // One follower lacks the newest rows when the others ask for them.
+      const bool same_rows = round == kRounds && random_.Chance(0.5);
+      // One follower lacks the newest rows when the others ask for them. It may then need a
+      // snapshot, which no replica with lost rows gives before a repair.
       const NodeId slow = options_.nodes[random_.Next() % 3];
-      if (slow != Leader()) habits_[slow].applies_from = universe_.now() + 4s;
-      Write(100, 0ms);
+      if (slow != Leader() && !same_rows) habits_[slow].applies_from = universe_.now() + 6s;
+      Write(300, 0ms);  // They fill a table.
       universe_.RunFor(random_.Uniform(300ms, 1500ms));
       Write(30, 0ms);
-      Strike(/*same_rows=*/round == kRounds && random_.Chance(0.5));
+      Strike(same_rows);
       if (!AwaitMended()) break;
       for (const auto& [node, keys] : damaged_) DemandRows(node);
     }
@@ -296,8 +300,10 @@ class MendStory {
     const std::string row = absl::StrCat(kFirstMendedRow + random_.Uniform(0, kMendedRows - 1));
     for (const auto& [node, keys] : damaged_) {
       const storage::KeyRange zone{absl::StrCat(node.value()), absl::StrCat(node.value() + 1)};
+      // A slow follower whose store is opened again would send nothing until it has caught up.
+      const bool stays_open = habits_[node].applies_from > universe_.now() && random_.Chance(0.7);
       for (auto faults = random_.Uniform(1, 3); faults > 0; --faults) {
-        Damage(node, zone, std::nullopt, spares_tables);
+        Damage(node, zone, std::nullopt, spares_tables || stays_open);
       }
       if (same_rows) Damage(node, {}, row, spares_tables);
     }
