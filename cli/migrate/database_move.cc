@@ -411,6 +411,8 @@ absl::Status DatabaseMove::GoBack() {
     return End();
   }
   RETURN_IF_ERROR(CheckWayBackFollows(&source_, name_, tables_));
+  // The views must see what was committed before this command began.
+  RETURN_IF_ERROR(Follower(&source_).AwaitPresent());
   RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_, &*target_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
   return End();
