@@ -332,7 +332,7 @@ class FoldPlanner {
     plan_.rewrites = plan_.rewrites || (has_old_format_ && !rules_.short_of_space);
     for (size_t i = 0; i < overrides_.size() && !plan_.rewrites; ++i) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(overrides_[i]));
-      // Of two versions at or below the horizon, the older one is garbage.
+      // If two versions lie at or below the horizon, the older one is garbage.
       plan_.rewrites = found.oldest <= rules_.horizon;
     }
     for (size_t i = 0; i < copies_.size() && !plan_.rewrites && !passed_tombstones_; ++i) {
