@@ -410,8 +410,8 @@ Task<absl::Status> Store::WriteBigAs(ApplyBatch batch, Durability durability) {
   co_return co_await WriteAs(std::move(batch), durability);
 }
 
-// Of two concurrent calls, the later may record the rows of the earlier as damaged again. They are
-// then mended once more after the next opening.
+// If two calls overlap, the later may record the rows of the earlier as damaged again. Those rows
+// are then mended once more after the next opening.
 Task<absl::Status> Store::WriteAndVouch(ApplyBatch batch, KeySet rows, Durability durability) {
   if (state_ != StoreState::kOpen) co_return status_;
   const StoreEpoch epoch = batch.epoch();
