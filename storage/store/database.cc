@@ -227,6 +227,8 @@ absl::Status Database::ReadDamage() {
 absl::Status Database::RecordPatches() {
   const std::string key = MetaKey(kPatchCountRecord);
   ASSIGN_OR_RETURN(const std::optional<std::string> count, ReadRecord(nullptr, key));
+  // A full disk must not keep the store closed. A bad sector in one copy must not either.
+  RestorePatchList(files_.target(), options_.directory).IgnoreError();
   ASSIGN_OR_RETURN(const Damage added, ReadPatchList(&files_, options_.directory, count));
   if (added.empty()) return absl::OkStatus();
   damage_.Change([&added](KnownDamage* known) {

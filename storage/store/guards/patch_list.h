@@ -2,7 +2,7 @@
 //
 // A patch happens while LevelDB is closed, so the list is a file of its own. It only grows. Each
 // opening adds the new entries to the store's recorded damage, and counts them in the same batch.
-// So a store that loses this batch finds them again.
+// So a store that loses this batch finds them again. The file has a twin, and either will do.
 //
 // The functions block on the disk. Format: docs/formats.md, "Damage".
 #ifndef STORAGE_STORE_GUARDS_PATCH_LIST_H_
@@ -33,6 +33,8 @@ std::string AddToPatchCount(const std::optional<std::string>& count, const Damag
 // Returns when the entries are durable.
 absl::Status ExtendPatchList(leveldb::Env* files, const std::string& generation,
                              const Damage& added);
+// Writes both files again if one of them is damaged or behind.
+absl::Status RestorePatchList(leveldb::Env* files, const std::string& generation);
 
 }  // namespace storage
 
