@@ -113,7 +113,14 @@ absl::Status View::CheckHorizon(runtime::Timestamp at) const {
 
 absl::Status View::CheckIntact(const KeyRange& rows) const {
   if (damage_ == nullptr) return absl::OkStatus();
-  const Damage found = DamageIn(damage_->All(), StoredData(rows));
+  Damage found = DamageIn(damage_->recorded, StoredData(rows));
+  // Most reads lie beside all bad blocks, and need no copy of their list.
+  const auto is_hit = [&rows](const BadBlock& block) {
+    return (rows.end.empty() || block.keys.start < rows.end) &&
+           (block.keys.end.empty() || rows.start < block.keys.end);
+  };
+  if (std::ranges::any_of(damage_->blocks, is_hit))
+    found = DamageIn(damage_->All(), StoredData(rows));
   if (found.empty() || !database_->is_mended()) return CheckRows(found, rows);
   RETURN_IF_ERROR(CheckAllRows(found, damage_->lost.Within(rows)));
   return absl::UnavailableError(absl::StrCat(found.front().file, ": ", kMendingPhrase));

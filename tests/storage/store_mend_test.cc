@@ -16,7 +16,9 @@
 #include "storage/repair/verify.h"
 #include "storage/store/database.h"
 #include "storage/store/deleted_ranges.h"
+#include "storage/store/guards/patch_list.h"
 #include "storage/store/scans/range_scan.h"
+#include "storage/store/stored_key.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/trials.h"
@@ -255,6 +257,40 @@ TEST_P(MendTest, AMalformedPageChangesNothing) {
     ApplyBatch batch = damaged_.NewBatch();
     EXPECT_TRUE(absl::IsInvalidArgument(PrepareMend(&own, *page, &batch).status()));
   }
+}
+
+TEST_P(MendTest, EitherCopyOfTheListOfPatchesWillDo) {
+  const std::string generation = database().directory();
+  const std::string list = PatchListPath(generation);
+  const KeyRange rows{"a", "b"};
+  leveldb::Env* const files = &damaged_.world().files();
+  damaged_.Close();
+  ASSERT_TRUE(ExtendPatchList(files, generation, {{StoredData(rows), "table"}}).ok());
+  // Each opening restores the damaged copy.
+  for (const std::string& path : {list, list + "-TWIN", list}) {
+    ASSERT_TRUE(damaged_.disk().FlipBit(path, random_.Next() % 64));
+    EXPECT_THAT(ReadPatchList(files, generation, std::nullopt).value(), testing::SizeIs(1));
+    ASSERT_TRUE(damaged_.Open().ok());
+    EXPECT_EQ(Refused(), KeySet(rows));
+    damaged_.Close();
+  }
+  ASSERT_TRUE(damaged_.disk().FlipBit(list, 0));
+  ASSERT_TRUE(files->RemoveFile(list + "-TWIN").ok());
+  EXPECT_TRUE(absl::IsDataLoss(ReadPatchList(files, generation, std::nullopt).status()));
+}
+
+TEST_P(MendTest, DeadStretchesAreRecordedBesideDamage) {
+  const runtime::Timestamp deleted = TimestampOfBatch(model_.applied() + 1);
+  const KeyRange dead = PrefixRange("\xfe dead");
+  ApplyBatch batch = damaged_.NewBatch();
+  for (int i = 0; i < 100; ++i) batch.Delete(dead.start + std::to_string(i), deleted);
+  ASSERT_TRUE(damaged_.Write(std::move(batch)).ok());
+  database().damage().Change(
+      [](KnownDamage* known) { known->recorded.push_back({StoredData({"a", "b"}), "table"}); });
+  View view = damaged_.NewView();
+  ASSERT_TRUE(ScanAll(&view, {.range = dead, .at = deleted}).ok());
+  EXPECT_TRUE(database().dead_stretches().Covers(DataPrefix(dead.start + "50"),
+                                                 {deleted, view.writes().max}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MendTest, testing::Range<uint64_t>(1, 1 + tests::Trials(12)));

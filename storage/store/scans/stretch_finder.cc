@@ -23,7 +23,7 @@ StretchFinder::StretchFinder(View* view, const KeyRange& stored, runtime::Timest
       read_{at, view->writes().min},
       writes_max_(view->writes().max),
       forward_(order == ScanOrder::kForward),
-      sees_all_rows_(view->damage() == nullptr),
+      sees_all_rows_(view->damage() == nullptr || DamageIn(view->damage()->All(), stored).empty()),
       unsearched_(stored),
       from_(forward_ ? stored.start : stored.end),
       comparisons_from_(KeyComparisons()),
