@@ -349,7 +349,7 @@ class Host::Core final : public MoveSite,
   uint64_t takeovers_ = 0;
   SnapshotShelf shelf_;
   Mender mender_{this, this};
-  Verifier verifier_{this};
+  Verifier verifier_{this, [this] { return TakeCensus().HasLone(); }};
   std::vector<runtime::Network::Registration> registrations_;
   bool closed_ = false;
   runtime::TaskScope scope_;

@@ -10,6 +10,7 @@
 #include "paxos/instruments.h"
 #include "runtime/base/random.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/blocking.h"
 #include "runtime/world/experiments.h"
@@ -41,7 +42,8 @@ absl::StatusOr<std::shared_ptr<storage::Database>> DatabaseToVerify(GroupHome* h
 
 }  // namespace
 
-Verifier::Verifier(GroupHome* home) : home_(*home), verified_at_(runtime::Now()) {}
+Verifier::Verifier(GroupHome* home, std::function<bool()> has_lone)
+    : home_(*home), has_lone_(std::move(has_lone)), verified_at_(runtime::Now()) {}
 
 Duration Verifier::unverified_for() const { return runtime::Now() - verified_at_; }
 
@@ -71,6 +73,25 @@ Task<absl::StatusOr<storage::Verified>> Verifier::Verify(storage::FilePart part)
   co_return verified;
 }
 
+Task<absl::StatusOr<storage::Verified>> Verifier::ReportOn(storage::FilePart table) {
+  CO_ASSIGN_OR_RETURN(std::shared_ptr<storage::Database> database, DatabaseToVerify(&home_));
+  auto verify = [files = &home_.world().files(), database = std::move(database),
+                 table = std::move(table)]() mutable {
+    return storage::VerifyTablePart(files, std::exchange(database, nullptr).get(), table);
+  };
+  CO_ASSIGN_OR_RETURN(storage::Verified verified,
+                      co_await runtime::RunBlocking(&home_.world().blocking(), std::move(verify),
+                                                    runtime::Blocks::kLong));
+  home_.instruments().verified_bytes.Add(static_cast<double>(verified.bytes));
+  if (verified.fault.ok()) co_return verified;
+  home_.instruments().damaged_files.Add();
+  home_.world().log().Write(
+      runtime::Severity::kError, "paxos.table_damaged",
+      {{"what", verified.fault.message()},
+       {"remedy", "make room for a copy of the store, then isochron repair"}});
+  co_return verified;
+}
+
 Task<void> Verifier::Run() {
   const HostOptions& options = home_.options();
   MonotonicTime next = runtime::Now() + options.verify_after;
@@ -96,7 +117,8 @@ Task<absl::Status> Verifier::RunPass() {
   for (size_t i = 0; i < parts.size();) {
     if (home_.store() != store) co_return absl::UnavailableError("the store was replaced");
     const MonotonicTime begin = runtime::Now();
-    const absl::StatusOr<storage::Verified> verified = co_await Verify(parts[i]);
+    auto verify = parts[i].is_table && has_lone_() ? ReportOn(parts[i]) : Verify(parts[i]);
+    const absl::StatusOr<storage::Verified> verified = co_await std::move(verify);
     const MonotonicTime now = runtime::Now();
     MonotonicTime next = now + kVerifyRetryPause;
     if (verified.ok()) {

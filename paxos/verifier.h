@@ -3,12 +3,15 @@
 //
 // Pace:        HostOptions bounds its rate. It also rests for twenty times as long as it has read.
 // Restarts:    each pass begins at a random file, so a node that restarts often covers all of them.
+// Lone:        a bad table would close the store for a whole copy. So on a host with a lone replica
+//              a pass only reports it.
 // Level:       it waits for level 4. Before that, a node that finds damage drops its store.
 // Place:       part of a Host, on its loop.
 #ifndef PAXOS_VERIFIER_H_
 #define PAXOS_VERIFIER_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -38,8 +41,8 @@ class GroupHome;
 
 class Verifier {
  public:
-  // `home` must outlive the verifier.
-  explicit Verifier(GroupHome* home);
+  // `home` must outlive the verifier. `has_lone` tells whether one of its replicas is lone.
+  Verifier(GroupHome* home, std::function<bool()> has_lone);
 
   // Runs until it is cancelled.
   runtime::Task<void> Run();
@@ -55,8 +58,11 @@ class Verifier {
   runtime::Task<absl::StatusOr<std::vector<storage::FilePart>>> List(storage::KeyRange rows);
   // Tells the store of any fault.
   runtime::Task<absl::StatusOr<storage::Verified>> Verify(storage::FilePart part);
+  // Only logs and counts the fault of a table.
+  runtime::Task<absl::StatusOr<storage::Verified>> ReportOn(storage::FilePart table);
 
   GroupHome& home_;
+  const std::function<bool()> has_lone_;
   runtime::MonotonicTime verified_at_;
 };
 

@@ -42,18 +42,6 @@ absl::Status WalkTablePart(leveldb::Env* files, const FilePart& part, uint64_t* 
   return absl::DataLossError(absl::StrCat("the store is damaged: ", part.path));
 }
 
-absl::StatusOr<Verified> VerifyTablePart(Database* database, const FilePart& part) {
-  Verified verified;
-  verified.fault =
-      ReadPatiently([&] { return WalkTablePart(&database->files(), part, &verified.bytes); });
-  if (verified.fault.ok()) return verified;
-  if (!IsFaultOfFile(verified.fault)) return verified.fault;
-  // A compaction may have removed the table.
-  ASSIGN_OR_RETURN(const Manifest manifest, database->ReadLiveManifest());
-  if (!manifest.tables.contains(part.number)) verified.fault = absl::OkStatus();
-  return verified;
-}
-
 absl::StatusOr<Verified> VerifyRowFilePart(Database* database, uint64_t number,
                                            const KeyRange& rows) {
   Verified verified;
@@ -93,8 +81,20 @@ absl::StatusOr<std::vector<FilePart>> ListFileParts(Database* database, const Ke
 
 absl::StatusOr<Verified> VerifyFilePart(Database* database, const FilePart& part) {
   RETURN_IF_ERROR(database->Readable());
-  return part.is_table ? VerifyTablePart(database, part)
+  return part.is_table ? VerifyTablePart(&database->files(), database, part)
                        : VerifyRowFilePart(database, part.number, part.keys);
+}
+
+absl::StatusOr<Verified> VerifyTablePart(leveldb::Env* files, Database* database,
+                                         const FilePart& part) {
+  Verified verified;
+  verified.fault = ReadPatiently([&] { return WalkTablePart(files, part, &verified.bytes); });
+  if (verified.fault.ok()) return verified;
+  if (!IsFaultOfFile(verified.fault)) return verified.fault;
+  // A compaction may have removed the table.
+  ASSIGN_OR_RETURN(const Manifest manifest, database->ReadLiveManifest());
+  if (!manifest.tables.contains(part.number)) verified.fault = absl::OkStatus();
+  return verified;
 }
 
 absl::Status VerifyExtent(const FileOpener& opener, const Extent& extent, const KeyRange& rows,

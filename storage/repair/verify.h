@@ -15,6 +15,10 @@
 #include "storage/key_range.h"
 #include "storage/store/guards/known_damage.h"
 
+namespace leveldb {
+class Env;
+}
+
 namespace storage {
 
 class Database;
@@ -40,6 +44,10 @@ struct Verified {
 absl::StatusOr<std::vector<FilePart>> ListFileParts(Database* database, const KeyRange& rows);
 // A fault must show in three reads. An error says nothing about the file.
 absl::StatusOr<Verified> VerifyFilePart(Database* database, const FilePart& part);
+// The same for a table, through `files`. Unless those are the database's own, a read that the disk
+// refuses leaves the store open.
+absl::StatusOr<Verified> VerifyTablePart(leveldb::Env* files, Database* database,
+                                         const FilePart& part);
 // The same for the blocks of an extent that have keys in `rows`. It adds to `verified`.
 absl::Status VerifyExtent(const FileOpener& opener, const Extent& extent, const KeyRange& rows,
                           Verified* verified);
