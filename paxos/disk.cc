@@ -80,12 +80,14 @@ void FreeUnfinishedTables(leveldb::Env* files, const std::string& directory) {
 // --- Opening and closing ---
 
 Task<absl::Status> Disk::OpenLog() {
-  CO_ASSIGN_OR_RETURN(
-      std::string directory,
-      co_await runtime::RunBlocking(&world_.blocking(),
-                                    [files = &world_.files(), path = options_.log_directory] {
-                                      return storage::NewestGeneration(files, path);
-                                    }));
+  auto prepare = [files = &world_.files(), path = options_.log_directory,
+                  store = options_.store.directory] {
+    // PX-PASSING: the rows that an earlier process found lost may read well by now.
+    WriteLostRows(files, store, storage::KeySet::None()).IgnoreError();
+    return storage::NewestGeneration(files, path);
+  };
+  CO_ASSIGN_OR_RETURN(std::string directory,
+                      co_await runtime::RunBlocking(&world_.blocking(), std::move(prepare)));
   absl::StatusOr<std::unique_ptr<storage::LogStore>> log =
       co_await storage::LogStore::Open(&world_, std::move(directory), options_.log);
   if (absl::IsDataLoss(log.status())) {

@@ -25,6 +25,9 @@ namespace {
 using runtime::Task;
 namespace wire = ::isochron::paxos;
 
+// How long applying may wait for a step of garbage collection or folding. The mend is then retried.
+constexpr Duration kMendStopWaitMax = std::chrono::milliseconds(250);
+
 // Fetches and writes one page.
 class PageMend {
  public:
@@ -107,8 +110,9 @@ class PageMend {
     const std::optional<Permits::Permit> claim = claims_.TryTake();
     if (!claim) co_return absl::UnavailableError("another group is claiming its keys");
     CO_RETURN_IF_ERROR(CheckStillFits());
-    absl::StatusOr<storage::KeyRange> mended = absl::CancelledError("the host is closing");
-    const absl::Status stopped = co_await group_.StopCollecting();
+    absl::StatusOr<storage::KeyRange> mended = absl::UnavailableError("garbage is being collected");
+    const absl::Status stopped =
+        co_await runtime::WithTimeout(kMendStopWaitMax, group_.StopCollecting());
     if (stopped.ok()) mended = co_await Write();
     group_.CollectAgain();
     co_return mended;
@@ -213,13 +217,15 @@ Task<absl::StatusOr<wire::FetchRowsReply>> ServeFetchRows(std::shared_ptr<Group>
   if (group == nullptr || group->ended()) co_return NoSuchGroup(storage::GroupId(request.group()));
   if (group->witness() || !group->installed()) co_return wire::FetchRowsReply();
   const Slot needed(request.not_before());
+  const Slot applied_before = group->applied();
   const Duration patience = group->home().options().call_timeout / 2;
   (co_await runtime::WithTimeout(patience, group->WaitUntilApplied(needed))).IgnoreError();
   if (group->current() && group->applied() >= needed) {
     co_return co_await ReadRowsReply(group.get(), std::move(request));
   }
-  // This replica needs a snapshot, which the caller cannot give.
-  if (group->current() && Next(group->applied()) < Slot(request.log_from())) {
+  // This replica needs a snapshot, which the caller cannot give, unless another's log feeds it.
+  const bool is_stuck = group->current() && group->applied() == applied_before;
+  if (is_stuck && Next(group->applied()) < Slot(request.log_from())) {
     co_return wire::FetchRowsReply();
   }
   co_return absl::UnavailableError("the replica is behind");

@@ -29,8 +29,9 @@ constexpr int kPagesOfTurn = 16;
 // How long a leader tries to mend before it hands over, and how long until it does so again.
 constexpr Duration kLeadingWithDamageMax = std::chrono::seconds(1);
 constexpr Duration kHandOverAgainAfter = std::chrono::seconds(10);
-// After this number of false alarms, the whole store is examined.
+// After this number of false alarms without such a pause, the whole store is examined.
 constexpr int kFalseSuspicionsMax = 3;
+constexpr Duration kFalseSuspicionLife = std::chrono::minutes(10);
 
 bool IsRefusedByDisk(const storage::BadBlock& block) { return !absl::IsDataLoss(block.why); }
 
@@ -120,7 +121,10 @@ Task<void> Mender::InspectSuspects() {
       site_.world().experiments().Probe("paxos.block_damaged");
       site_.world().log().Write(runtime::Severity::kWarning, "paxos.block_damaged",
                                 {{"what", fault.message()}});
-    } else if (absl::IsDataLoss(error) && ++false_alarms_ > kFalseSuspicionsMax && database()) {
+    } else if (absl::IsDataLoss(error)) {
+      if (runtime::Now() > false_alarms_end_) false_alarms_ = 0;
+      false_alarms_end_ = runtime::Now() + kFalseSuspicionLife;
+      if (++false_alarms_ <= kFalseSuspicionsMax || database() == nullptr) continue;
       false_alarms_ = 0;
       database()->Judge(absl::DataLossError(error.message())).IgnoreError();
     }
@@ -207,9 +211,11 @@ void Mender::GiveUp(const Group& group, const storage::KeyRange& rows) {
     changed->lost = changed->lost.With(lost.Without(changed->lost));
   });
   site_.world().experiments().Probe("paxos.rows_lost");
-  site_.world().log().Write(runtime::Severity::kError, "paxos.only_copy_damaged",
-                            {{"what", storage::CheckAllRows(known->All(), lost).message()},
-                             {"remedy", "isochron repair"}});
+  const bool is_lone = IsLone(group.replica().hard_state());
+  site_.world().log().Write(
+      runtime::Severity::kError, "paxos.only_copy_damaged",
+      {{"what", storage::CheckAllRows(known->All(), lost).message()},
+       {"remedy", is_lone ? "isochron repair" : "isochron repair, on one node only"}});
 }
 
 Task<void> Mender::HandOver(const Turn* turn) {

@@ -82,6 +82,7 @@ class Mender {
   bool woken_ = false;
   // The row files that gave wrong bytes and then read well, since the last real fault.
   int false_alarms_ = 0;
+  MonotonicTime false_alarms_end_ = MonotonicTime::Min();  // They are forgotten then.
   std::optional<MonotonicTime> unreadable_since_;  // Set while the disk refuses a bad block.
   // When each damaged group that is led here may hand over.
   std::map<storage::GroupId, MonotonicTime> hands_over_at_;

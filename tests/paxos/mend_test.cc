@@ -53,14 +53,13 @@ class FoldedGroup {
   storage::Database& database(int node) {
     return **cluster.program(node)->host()->store()->database();
   }
-  // Flips a bit at this share of the node's largest row file, and returns its path.
-  std::string Flip(int node, double share) {
+  // Flips a bit at this share of the node's largest file of a kind, and returns its path.
+  std::string Flip(int node, double share, const std::string& suffix = ".rows") {
     std::string path;
     uint64_t most = 0;
     for (const std::string& one : cluster.world(node).disk().Paths()) {
       uint64_t bytes = 0;
-      if (!one.ends_with(".rows") || !database(node).files().GetFileSize(one, &bytes).ok())
-        continue;
+      if (!one.ends_with(suffix) || !database(node).files().GetFileSize(one, &bytes).ok()) continue;
       if (bytes > most) path = one;
       most = std::max(most, bytes);
     }
@@ -156,6 +155,18 @@ TEST(MendTest, RowsAreLostOnlyWhenAllReplicasHaveSaidSo) {
   }
 }
 
+TEST(MendTest, ARestartForgetsTheListOfLostRows) {
+  FoldedGroup group(3);
+  for (const int node : {1, 2, 3}) group.Flip(node, 0.5);
+  group.ReadAndWait({1, 2, 3}, 10s);
+  ASSERT_EQ(group.LostRows(1).size(), 1u);
+  group.Flip(1, 0.5);
+  group.cluster.world(1).Crash();
+  group.cluster.world(1).Restart();
+  group.cluster.RunFor(1s);
+  EXPECT_TRUE(group.LostRows(1).empty());
+}
+
 TEST(MendTest, ANewReplicaGetsItsSnapshotAlthoughAllSendersWereDamaged) {
   FoldedGroup group(3);
   for (const int node : {1, 2, 3}) group.Flip(node, 0.25 * node);
@@ -248,6 +259,26 @@ TEST(VerifierTest, FindsDamageThatNobodyReadsAtItsRate) {
                 .GetGauge("isochron_store_unverified_seconds", "", {})
                 .value(),
             290);
+}
+
+TEST(VerifierTest, OnlyReportsABadTableOfALoneReplica) {
+  for (const bool is_bad_sector : {false, true}) {
+    HostOptions options;
+    options.verify_after = 60s;
+    options.store.write_buffer_bytes = 64 << 10;
+    options.store.files.folds = false;
+    FoldedGroup group(1, options);
+    const std::string path = group.Flip(1, 0.5, ".ldb");
+    if (is_bad_sector) {
+      group.cluster.world(1).disk().faults().unreadable = [path](const std::string& one) {
+        return one == path;
+      };
+    }
+    group.cluster.RunFor(120s);
+    EXPECT_EQ(group.Counted(1, "isochron_store_damaged_files_total"), 1);
+    EXPECT_EQ(group.Generation(1), "store/000001");
+    EXPECT_TRUE(group.cluster.program(1)->host()->status().ok());
+  }
 }
 
 TEST(VerifierTest, ACallReadsPastTheCache) {
