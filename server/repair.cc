@@ -81,7 +81,7 @@ class LoopRepair {
         store_{.directory = folder + "/store"},
         catalog_(*catalog) {}
 
-  Task<absl::StatusOr<RepairReport>> Run(bool accept_data_loss) {
+  Task<absl::StatusOr<RepairReport>> Run(RepairOptions options) {
     const std::vector<storage::RecoveredGroup> groups = log_.TakeRecovered();
     for (const storage::RecoveredGroup& found : groups) CO_RETURN_IF_ERROR(census_.Add(found));
     census_.peers_mend = data_.identity().levels.current >= runtime::feature::kMending.level;
@@ -98,10 +98,10 @@ class LoopRepair {
       CO_ASSIGN_OR_RETURN(const StrandedReplica replica, co_await ReadReplica(found));
       CO_RETURN_IF_ERROR(Plan(replica));
     }
-    CO_RETURN_IF_ERROR(DescribeLosses());
+    CO_RETURN_IF_ERROR(DescribeLosses(options.without_peers));
     // PX-PASSING: nothing is given up for errors of a disk that fails as a whole.
     CO_RETURN_IF_ERROR(storage::ProbeDisk(&files_, store_.directory));
-    if (accept_data_loss && !report_.losses.empty()) CO_RETURN_IF_ERROR(Write());
+    if (options.accept_data_loss && !report_.losses.empty()) CO_RETURN_IF_ERROR(Write());
     co_return std::move(report_);
   }
 
@@ -202,8 +202,8 @@ class LoopRepair {
   }
 
   // Moves the damage that another replica may mend into `to_mend_`.
-  absl::Status SpareMendable(Salvage* newest, storage::Damage* recorded) {
-    ASSIGN_OR_RETURN(const storage::KeySet lost, paxos::ReadLostRows(&files_, store_.directory));
+  absl::Status SpareMendable(Salvage* newest, const storage::KeySet& lost,
+                             storage::Damage* recorded) {
     for (const auto& [group, replica] : census_.replicas) {
       if (replica.lone) continue;
       ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(newest, group));
@@ -213,11 +213,12 @@ class LoopRepair {
         std::ranges::move(storage::DamageIn(*recorded, spared), std::back_inserter(to_mend_));
         *recorded = storage::DamageOutside(*recorded, spared);
       }
+      if (!storage::CheckAllRows(*recorded, keys).ok()) report_.has_shared_losses = true;
     }
     return absl::OkStatus();
   }
 
-  absl::Status DescribeLosses() {
+  absl::Status DescribeLosses(bool without_peers) {
     ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
     ASSIGN_OR_RETURN(auto tables, SalvageTables(newest));
     if (tables.empty() && !report_.set_aside.empty()) {
@@ -227,7 +228,9 @@ class LoopRepair {
     if (!catalog_ || catalog_->tables().empty()) catalog_.emplace(0, tables);
     const sql::Catalog& catalog = *catalog_;
     ASSIGN_OR_RETURN(storage::Damage recorded, newest->RecordedDamage());
-    RETURN_IF_ERROR(SpareMendable(newest, &recorded));
+    ASSIGN_OR_RETURN(storage::KeySet lost, paxos::ReadLostRows(&files_, store_.directory));
+    if (without_peers) lost = storage::KeySet(storage::KeyRange());
+    RETURN_IF_ERROR(SpareMendable(newest, lost, &recorded));
     for (const storage::DamagedRange& one : to_mend_) {
       report_.to_mend.push_back(
           absl::StrCat(NameDamagedRows(catalog, storage::RowsIn(one.stored)), " (", one.file, ")"));
@@ -325,13 +328,14 @@ Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions o
     CO_ASSIGN_OR_RETURN(const std::string path, storage::NewestGeneration(files, folder + "/log"));
     CO_ASSIGN_OR_RETURN(const auto log, co_await storage::LogStore::Open(world, path, {}));
     LoopRepair repair(files, data.get(), folder, log.get(), &catalog);
-    absl::StatusOr<RepairReport> report = co_await repair.Run(options.accept_data_loss);
+    absl::StatusOr<RepairReport> report = co_await repair.Run(options);
     co_await log->Close();
     CO_RETURN_IF_ERROR(report.status());
     std::ranges::move(report->losses, std::back_inserter(all.losses));
     std::ranges::move(report->set_aside, std::back_inserter(all.set_aside));
     std::ranges::move(report->needs_peers, std::back_inserter(all.needs_peers));
     std::ranges::move(report->to_mend, std::back_inserter(all.to_mend));
+    all.has_shared_losses = all.has_shared_losses || report->has_shared_losses;
     all.taken_back.merge(report->taken_back);
   }
   co_return all;

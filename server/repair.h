@@ -22,6 +22,8 @@ namespace server {
 struct RepairOptions {
   std::string data;
   bool accept_data_loss = false;
+  // The other replicas will never answer, so no damaged rows are left for them to mend.
+  bool without_peers = false;
 };
 
 struct RepairReport {
@@ -33,6 +35,8 @@ struct RepairReport {
   std::vector<uint64_t> needs_peers;
   // The damaged rows that another replica may have, one sentence per range. They are not given up.
   std::vector<std::string> to_mend;
+  // Some losses are rows of a shard with other replicas. Those must not be repaired too.
+  bool has_shared_losses = false;
 };
 
 runtime::Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions options);

@@ -33,6 +33,9 @@ std::string DescribeStore(const server::RepairReport& report) {
   }
   for (const std::string& rows : report.to_mend)
     absl::StrAppend(&text, "  ", Printable(rows), "\n");
+  if (!report.to_mend.empty()) {
+    text += "If the other replicas will never answer, --without-peers gives these rows up.\n";
+  }
   return text;
 }
 
@@ -44,6 +47,8 @@ class RepairCommand final : public Command {
     repair->add_option("--data", options_.data, "The node's data directory")->required();
     repair->add_flag("--accept-data-loss", options_.accept_data_loss,
                      "Give up what is listed. Without this flag it is only listed");
+    repair->add_flag("--without-peers", options_.without_peers,
+                     "Also list rows that another replica may have, if it will never answer");
     return repair;
   }
 
@@ -62,6 +67,11 @@ class RepairCommand final : public Command {
     }
     std::puts(options_.accept_data_loss ? "The repair gave up:" : "A repair would give up:");
     for (const std::string& loss : report->losses) std::printf("  %s\n", Printable(loss).c_str());
+    if (report->has_shared_losses) {
+      std::puts(
+          "Give these rows up on ONE node only, or the replicas will differ. The others take "
+          "over what it has left.");
+    }
     if (!options_.accept_data_loss) {
       std::puts("Nothing was given up. To repair, run this again with --accept-data-loss.");
       return kExitFailed;

@@ -180,7 +180,7 @@ absl::Status Recovery::ReadSystemRows() {
       if (std::ranges::any_of(survivors_, has_damage)) {
         return absl::DataLossError(
             "some of the rows that define the tables are damaged in all of these directories: add "
-            "another with --from, or give them up with isochron repair");
+            "another with --from, or give them up with isochron repair --without-peers");
       }
       const std::vector<std::string> set_aside = SetAside();
       return absl::FailedPreconditionError(absl::StrCat(

@@ -137,6 +137,20 @@ class RowFiles(LoadedCluster):
         self.start()
         self.expect_whole_replicas()
 
+    def test_a_repair_without_peers_gives_up_what_they_may_have(self):
+        """The only sound copy is on a node that never starts again."""
+        self.flip([0.5, 0.5, 0.2])
+        self.assertIn("--without-peers", repair(self.nodes[0])[1])
+        status, said = repair(self.nodes[0], "--without-peers")
+        self.assertEqual(1, status, said)
+        self.assertRegex(said, r"(?s)would give up:\n  wide from .*on ONE node only")
+        self.assertEqual(0, repair(self.nodes[0], "--without-peers", "--accept-data-loss")[0])
+        for node in self.nodes[:2]:
+            node.launch()
+        for node in self.nodes[:2]:
+            until("all other rows", lambda node=node: psql(node, COUNT).isdigit())
+            self.assertIn(int(psql(node, COUNT)), range(ROWS - 60, ROWS))
+
     def test_rows_that_no_replica_has_fail_alone_and_are_given_up_alone(self):
         self.flip([0.5, 0.5, 0.5])
         lost = re.search(r"LOST, no replica left: wide: wide from \((\d+)\) to .*?\((\d+)\)",
