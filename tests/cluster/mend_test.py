@@ -88,8 +88,8 @@ class LoadedCluster(unittest.TestCase):
 
 class RowFiles(LoadedCluster):
     def flip(self, shares):
-        """All nodes have adopted the same files."""
-        paths = [store_files(node, "000001/*.rows")[-1] for node in self.nodes]
+        """All nodes have adopted the same first file. Later ones may be a node's own."""
+        paths = [store_files(node, "000001/000001.rows")[0] for node in self.nodes]
         for path, share in zip(paths, shares):
             flip_bit(path, int(share * os.path.getsize(path)))
         return paths
@@ -118,7 +118,7 @@ class RowFiles(LoadedCluster):
         self.start()
         self.assertEqual("", check(self.nodes[0]))
         # An open file has its index in memory.
-        path = store_files(self.nodes[1], "000001/*.rows")[-1]
+        path = store_files(self.nodes[1], "000001/000001.rows")[0]
         flip_bit(path, os.path.getsize(path) - 1)
         said = psql(self.nodes[0], "SELECT * FROM isochron.check('{wide}')")
         self.assertRegex(said, rf"the replica on node 2 has a damaged file.*{path}")
