@@ -88,8 +88,8 @@ class LoadedCluster(unittest.TestCase):
 
 class RowFiles(LoadedCluster):
     def flip(self, shares):
-        """All nodes have adopted the same files."""
-        paths = [store_files(node, "000001/*.rows")[-1] for node in self.nodes]
+        """All nodes have adopted the same first file. Later ones may be a node's own."""
+        paths = [store_files(node, "000001/000001.rows")[0] for node in self.nodes]
         for path, share in zip(paths, shares):
             flip_bit(path, int(share * os.path.getsize(path)))
         return paths
@@ -118,7 +118,7 @@ class RowFiles(LoadedCluster):
         self.start()
         self.assertEqual("", check(self.nodes[0]))
         # An open file has its index in memory.
-        path = store_files(self.nodes[1], "000001/*.rows")[-1]
+        path = store_files(self.nodes[1], "000001/000001.rows")[0]
         flip_bit(path, os.path.getsize(path) - 1)
         said = psql(self.nodes[0], "SELECT * FROM isochron.check('{wide}')")
         self.assertRegex(said, rf"the replica on node 2 has a damaged file.*{path}")
@@ -136,6 +136,20 @@ class RowFiles(LoadedCluster):
         self.assertRegex(said, rf"another replica may have them:\n  wide from .*{path}")
         self.start()
         self.expect_whole_replicas()
+
+    def test_a_repair_without_peers_gives_up_what_they_may_have(self):
+        """The only sound copy is on a node that never starts again."""
+        self.flip([0.5, 0.5, 0.2])
+        self.assertIn("--without-peers", repair(self.nodes[0])[1])
+        status, said = repair(self.nodes[0], "--without-peers")
+        self.assertEqual(1, status, said)
+        self.assertRegex(said, r"(?s)would give up:\n  wide from .*on ONE node only")
+        self.assertEqual(0, repair(self.nodes[0], "--without-peers", "--accept-data-loss")[0])
+        for node in self.nodes[:2]:
+            node.launch()
+        for node in self.nodes[:2]:
+            until("all other rows", lambda node=node: psql(node, COUNT).isdigit())
+            self.assertIn(int(psql(node, COUNT)), range(ROWS - 60, ROWS))
 
     def test_rows_that_no_replica_has_fail_alone_and_are_given_up_alone(self):
         self.flip([0.5, 0.5, 0.5])
