@@ -137,7 +137,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
     if (reply.chunk().empty()) co_return absl::DataLossError("a snapshot has an empty chunk");
     if (chunk.empty()) chunk.reserve(reply.chunk().size() + std::min(reply.rest(), kReservedBytes));
     chunk += reply.chunk();
-    home.instruments().snapshot_bytes.Add(reply.chunk().size());
+    home.instruments().snapshot_bytes.Add(static_cast<double>(reply.chunk().size()));
     CO_RETURN_IF_ERROR(
         co_await runtime::SleepUntil(home.copy_pace().Took(reply.chunk().size(), runtime::Now())));
   } while (reply.rest() > 0);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/calls.h"
+#include "paxos/codec.h"
 #include "paxos/copy_pace.h"
 #include "paxos/group_home.h"
 #include "paxos/instruments.h"
@@ -22,7 +23,6 @@ namespace paxos {
 namespace {
 
 using runtime::Task;
-namespace wire = ::isochron::paxos;
 
 // The pause after a file, as a multiple of the time that it took.
 constexpr int kVerifyRest = 20;

@@ -106,7 +106,7 @@ absl::StatusOr<KeyRange> PrepareMend(View* view, const MendPage& page, ApplyBatc
   RETURN_IF_ERROR(database.Judge(it.file_status()));
   RETURN_IF_ERROR(view->IteratorStatus());
   RETURN_IF_ERROR(database.Judge(end.status()));
-  const KeyRange mended{page.rows.start, *std::move(end)};
+  KeyRange mended{page.rows.start, *std::move(end)};
   const std::string stored_end = StoredData(mended).end;
   for (const auto& [key, sealed] : page.entries) {
     if (key < stored_end) batch->changes().Put(key, sealed);

@@ -15,7 +15,7 @@ import urllib.request
 from pathlib import Path
 
 from layout import expect_shards
-from node_process import LIMIT, Node, until
+from node_process import LIMIT, Node, NodeWithoutFolding, until
 
 ISOCHRON = sys.argv.pop(1)
 SHORT_HISTORY = "ALTER DATABASE isochron SET isochron.history_retention = '1s'"
@@ -64,8 +64,8 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def start(self, number=1):
-        node = Node(ISOCHRON, self.folder, number)
+    def start(self, number=1, kind=Node):
+        node = kind(ISOCHRON, self.folder, number)
         self.addCleanup(node.end)
         node.start("--shards", "1")
         return node
@@ -202,7 +202,7 @@ class Readers(Case):
         self.assertEqual(state, new.sql(self.STATE.format("t")))
 
     def test_a_standby_deletes_the_same_ranges(self):
-        first, standby = self.start(1), self.start(2)
+        first, standby = self.start(1), self.start(2, NodeWithoutFolding)
         self.load(first)
         first.sql("CREATE TABLE kept (id int PRIMARY KEY, a int, s text)")
         first.sql(fill("kept", 1, 100))
