@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "runtime/base/random.h"
 #include "storage/faults.h"
+#include "storage/key_encoding.h"
 #include "storage/repair/mend.h"
 #include "storage/repair/verify.h"
 #include "storage/store/database.h"
