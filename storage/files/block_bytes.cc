@@ -141,4 +141,28 @@ absl::Status BlockBody::FetchAll() const {
   return FetchPages(0, pages_.size()) ? absl::OkStatus() : failure_;
 }
 
+// Slices of eight integers or more end with a byte, so they are joined without shifting.
+bool BlockBody::MayJoin(const ListPlace& list, size_t count) const {
+  return lists_.cache != nullptr && !list.in_one_page && list.step() >= 8 && count > list.step();
+}
+
+std::shared_ptr<const JoinedList> BlockBody::FindJoined(const ListPlace& list, size_t count) const {
+  return MayJoin(list, count) ? lists_.cache->FindList(lists_.block, list) : nullptr;
+}
+
+void BlockBody::OfferJoined(const ListPlace& list, size_t count) const {
+  if (!lists_.fills || !MayJoin(list, count)) return;
+  absl::string_view slice;
+  // The copy of a list that fills much of its pages would take room, and save few lookups.
+  if (!Get(list, 0, &slice) || 2 * slice.size() > pages_[list.page]->MemoryBytes()) return;
+  JoinedList joined;
+  joined.padded.reserve(((slice.size() * count) >> list.shift) + 1 + Page::kPadding);
+  for (size_t first = 0; first < count; first += list.step()) {
+    if (!Get(list, first, &slice)) return;
+    joined.padded.append(slice.data(), slice.size());
+  }
+  joined.padded.append(Page::kPadding, '\0');
+  lists_.cache->KeepList(lists_.block, list, std::move(joined));
+}
+
 }  // namespace storage

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -98,6 +99,32 @@ class HeadReader : public Decoder {
   size_t next_list_ = 0;
 };
 
+// All slices of a list of integers in one piece. A narrow column of a wide table has a few bytes in
+// each of many pages, and finding those in the cache takes a scan longer than reading them.
+struct JoinedList {
+  std::string padded;  // Page::kPadding bytes follow the list.
+
+  size_t MemoryBytes() const { return sizeof(*this) + padded.capacity(); }
+};
+
+// Keeps the joined lists of a file's blocks.
+class ListCache {
+ public:
+  // Returns null if it lacks the list.
+  virtual std::shared_ptr<const JoinedList> FindList(size_t block, const ListPlace& list) const = 0;
+  virtual void KeepList(size_t block, const ListPlace& list, JoinedList joined) const = 0;
+
+ protected:
+  ~ListCache() = default;
+};
+
+// Where a body looks for its joined lists. The cache may be null, and must outlive the body.
+struct ListsOfBlock {
+  const ListCache* cache = nullptr;
+  size_t block = 0;
+  bool fills = false;  // Whether the body adds lists to the cache.
+};
+
 // The body of a block, for one reader on one thread. It fetches a page when that is first read, and
 // keeps it. After a fetch has failed, it fetches no other page.
 class BlockBody {
@@ -105,7 +132,8 @@ class BlockBody {
   // Fills `pages`, which are null, and begin with the page `first`.
   using Fetch = std::function<absl::Status(size_t first, absl::Span<PagePtr> pages)>;
 
-  BlockBody(size_t pages, Fetch fetch) : fetch_(std::move(fetch)), pages_(pages) {}
+  BlockBody(size_t pages, Fetch fetch, ListsOfBlock lists = {})
+      : fetch_(std::move(fetch)), lists_(lists), pages_(pages) {}
 
   // Gets the slice that has the element `index` of a list. Its bytes live as long as the body.
   // Returns false for an Error().
@@ -119,14 +147,22 @@ class BlockBody {
   // These fetch all pages of a list with `count` elements, or of the body, in few reads.
   absl::Status FetchList(const ListPlace& list, size_t count) const;
   absl::Status FetchAll() const;
+  size_t fetched_pages() const { return owners_.size(); }
+
+  // These are for a list of `count` integers. The first returns null if the cache lacks it.
+  std::shared_ptr<const JoinedList> FindJoined(const ListPlace& list, size_t count) const;
+  // Caches the list if that pays. The caller has read all its slices, and checked their sizes.
+  void OfferJoined(const ListPlace& list, size_t count) const;
 
   // The reason why a read has returned false: a failed fetch, or else MalformedBlock().
   absl::Status Error() const { return failure_.ok() ? MalformedBlock() : failure_; }
 
  private:
   bool FetchPages(size_t first, size_t count) const;
+  bool MayJoin(const ListPlace& list, size_t count) const;
 
   Fetch fetch_;
+  ListsOfBlock lists_;
   // A lookup uses few of a block's pages, so it should not have to release an owner for each.
   mutable std::vector<const Page*> pages_;
   mutable absl::InlinedVector<PagePtr, 4> owners_;

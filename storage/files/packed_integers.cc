@@ -114,22 +114,32 @@ PackedIntegers::PackedIntegers(size_t count, HeadReader* head) : PackedIntegers(
   head->Require(min_ <= max_ && (bits_ <= kUnalignedBitsMax || bits_ == 64));
 }
 
-absl::Status PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
-  if (bits_ == 0) {
-    std::fill_n(out, count_, static_cast<int64_t>(base_));
-  } else {
-    RETURN_IF_ERROR(body.FetchList(place_, count_));
-  }
-  for (size_t first = 0; bits_ > 0 && first < count_; first += place_.step()) {
+void PackedIntegers::Unpack(const char* packed, size_t count, int64_t* __restrict out) const {
+  const size_t done = count / 8 * 8;
+  (bits_ == 64 ? &ReadGroupsOfEight<64> : kGroupReaders[bits_])(packed, done, base_, out);
+  for (size_t i = done; i < count; ++i) out[i] = static_cast<int64_t>(base_ + BitsAt(packed, i));
+}
+
+absl::Status PackedIntegers::UnpackSlices(const BlockBody& body, int64_t* out) const {
+  RETURN_IF_ERROR(body.FetchList(place_, count_));
+  for (size_t first = 0; first < count_; first += place_.step()) {
     const size_t count = std::min(place_.step(), count_ - first);
     absl::string_view slice;
     if (!body.Get(place_, first, &slice) || slice.size() != PackedBytesFor(count, bits_))
       return body.Error();
-    const size_t done = count / 8 * 8;
-    (bits_ == 64 ? &ReadGroupsOfEight<64> : kGroupReaders[bits_])(slice.data(), done, base_,
-                                                                  out + first);
-    for (size_t i = done; i < count; ++i)
-      out[first + i] = static_cast<int64_t>(base_ + BitsAt(slice.data(), i));
+    Unpack(slice.data(), count, out + first);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
+  if (bits_ == 0) {
+    std::fill_n(out, count_, static_cast<int64_t>(base_));
+  } else if (const auto joined = body.FindJoined(place_, count_)) {
+    Unpack(joined->padded.data(), count_, out);
+  } else {
+    RETURN_IF_ERROR(UnpackSlices(body, out));
+    body.OfferJoined(place_, count_);
   }
   for (size_t i = 0; slope_ != 0 && i < count_; ++i)
     out[i] = static_cast<int64_t>(static_cast<uint64_t>(out[i]) + Rise(slope_, i));

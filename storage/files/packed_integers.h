@@ -62,6 +62,9 @@ class PackedIntegers {
     std::memcpy(&word, slice + (bit / 8), sizeof(word));
     return word >> (bit % 8) & mask_;
   }
+  // These write the integers without the rise of their line.
+  void Unpack(const char* packed, size_t count, int64_t* out) const;
+  absl::Status UnpackSlices(const BlockBody& body, int64_t* out) const;
 
   int64_t min_ = 0;
   int64_t max_ = 0;

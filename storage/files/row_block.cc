@@ -59,8 +59,8 @@ absl::Status VerifyColumn(const ColumnOutline& column, const BlockBody& body,
 
 absl::StatusOr<std::shared_ptr<const RowBlock>> RowBlock::Open(
     std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
-    runtime::Timestamp timestamp, std::shared_ptr<const Places> places) {
-  auto block = std::make_shared<RowBlock>(std::move(outline), std::move(fetch), timestamp);
+    runtime::Timestamp timestamp, std::shared_ptr<const Places> places, ListsOfBlock lists) {
+  auto block = std::make_shared<RowBlock>(std::move(outline), std::move(fetch), timestamp, lists);
   block->places_ = std::move(places);
   if (!block->places_ && block->outline().sections().size() > 1)
     RETURN_IF_ERROR(block->PlaceRows());
@@ -68,9 +68,9 @@ absl::StatusOr<std::shared_ptr<const RowBlock>> RowBlock::Open(
 }
 
 RowBlock::RowBlock(std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
-                   runtime::Timestamp timestamp)
+                   runtime::Timestamp timestamp, ListsOfBlock lists)
     : outline_(std::move(outline)),
-      body_(outline_->layout().pages.size(), std::move(fetch)),
+      body_(outline_->layout().pages.size(), std::move(fetch), lists),
       timestamp_(timestamp) {}
 
 absl::Status RowBlock::PlaceRows() {

@@ -52,10 +52,10 @@ class RowBlock {
   // RowBlock of the same block, which saves reading them.
   static absl::StatusOr<std::shared_ptr<const RowBlock>> Open(
       std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
-      runtime::Timestamp timestamp, std::shared_ptr<const Places> places);
+      runtime::Timestamp timestamp, std::shared_ptr<const Places> places, ListsOfBlock lists = {});
   // Use Open().
   RowBlock(std::shared_ptr<const BlockOutline> outline, BlockBody::Fetch fetch,
-           runtime::Timestamp timestamp);
+           runtime::Timestamp timestamp, ListsOfBlock lists);
 
   const BlockOutline& outline() const { return *outline_; }
   const BlockBody& body() const { return body_; }

@@ -39,18 +39,20 @@ class RowFileInMemory final : public leveldb::RandomAccessFile {
 template <typename Part>
 class BlockCacheKey {
  public:
-  BlockCacheKey(uint64_t id, size_t number, size_t page)
-      : words_{id, (uint64_t{number} << 32) + kFirstOfPart + page} {}
+  BlockCacheKey(uint64_t id, size_t number, size_t page, size_t slice)
+      : words_{id, (uint64_t{number} << 32) + page, (uint64_t{slice} << 2) + kKind} {}
 
   leveldb::Slice slice() const {
     return {reinterpret_cast<const char*>(words_.data()), sizeof(words_)};
   }
 
  private:
-  static constexpr uint64_t kFirstOfPart =
-      std::is_same_v<Part, Page> ? 2 : uint64_t{std::is_same_v<Part, BlockOutline>};
+  static constexpr uint64_t kKind = std::is_same_v<Part, JoinedList>     ? 3
+                                    : std::is_same_v<Part, Page>         ? 2
+                                    : std::is_same_v<Part, BlockOutline> ? 1
+                                                                         : 0;
 
-  std::array<uint64_t, 2> words_;
+  std::array<uint64_t, 3> words_;
 };
 
 absl::Status BlockUnlikeItsEntry() {
@@ -132,11 +134,11 @@ std::optional<size_t> RowFile::BlockAround(absl::string_view key) const {
 // --- Blocks and the cache ---
 
 template <typename Part>
-std::shared_ptr<const Part> RowFile::FindCached(size_t number, size_t page) const {
+std::shared_ptr<const Part> RowFile::FindCached(size_t number, size_t page, size_t slice) const {
   leveldb::Cache* const cache = options_.cache.get();
   if (cache == nullptr) return nullptr;
   leveldb::Cache::Handle* const handle =
-      cache->Lookup(BlockCacheKey<Part>(options_.cache_id, number, page).slice());
+      cache->Lookup(BlockCacheKey<Part>(options_.cache_id, number, page, slice).slice());
   if (handle == nullptr) return nullptr;
   std::shared_ptr<const Part> part =
       *static_cast<const std::shared_ptr<const Part>*>(cache->Value(handle));
@@ -145,16 +147,25 @@ std::shared_ptr<const Part> RowFile::FindCached(size_t number, size_t page) cons
 }
 
 template <typename Part>
-void RowFile::AddToCache(const std::shared_ptr<const Part>& part, size_t number,
-                         size_t page) const {
+void RowFile::AddToCache(const std::shared_ptr<const Part>& part, size_t number, size_t page,
+                         size_t slice) const {
   leveldb::Cache* const cache = options_.cache.get();
   if (cache == nullptr) return;
   const auto drop = [](const leveldb::Slice&, void* value) {
     delete static_cast<std::shared_ptr<const Part>*>(value);
   };
-  cache->Release(cache->Insert(BlockCacheKey<Part>(options_.cache_id, number, page).slice(),
+  cache->Release(cache->Insert(BlockCacheKey<Part>(options_.cache_id, number, page, slice).slice(),
                                new std::shared_ptr<const Part>(part),
                                part->MemoryBytes() + kCacheEntryBytes, drop));
+}
+
+std::shared_ptr<const JoinedList> RowFile::FindList(size_t block, const ListPlace& list) const {
+  return FindCached<JoinedList>(block, list.page, list.slice);
+}
+
+void RowFile::KeepList(size_t block, const ListPlace& list, JoinedList joined) const {
+  if (!CacheTakesPages()) return;
+  AddToCache(std::make_shared<const JoinedList>(std::move(joined)), block, list.page, list.slice);
 }
 
 // Most pages of a large table are not read again soon. In the cache they would only displace the
@@ -231,7 +242,7 @@ absl::StatusOr<std::shared_ptr<const RowBlock>> RowFile::ReadBlock(
   if (outline == nullptr) {
     ASSIGN_OR_RETURN(outline, ReadOutline(number, caching));
   }
-  // The block keeps its outline, and so the layout.
+  // The block keeps this file, its outline, and so the layout.
   auto fetch = [file = shared_from_this(), number, layout = &outline->layout(), caching,
                 failure = std::move(failure)](size_t first, absl::Span<PagePtr> pages) {
     absl::Status fetched = file->FetchPages(number, *layout, caching, first, pages);
@@ -241,9 +252,10 @@ absl::StatusOr<std::shared_ptr<const RowBlock>> RowFile::ReadBlock(
   };
   const auto places =
       outline->sections().size() > 1 ? FindCached<RowBlock::Places>(number) : nullptr;
-  ASSIGN_OR_RETURN(
-      std::shared_ptr<const RowBlock> block,
-      Blamed(RowBlock::Open(std::move(outline), std::move(fetch), blocks_[number].oldest, places)));
+  const ListsOfBlock lists{this, number, caching == BlockCaching::kFill};
+  ASSIGN_OR_RETURN(std::shared_ptr<const RowBlock> block,
+                   Blamed(RowBlock::Open(std::move(outline), std::move(fetch),
+                                         blocks_[number].oldest, places, lists)));
   if (block->places() != places && caching == BlockCaching::kFill)
     AddToCache(block->places(), number);
   return block;

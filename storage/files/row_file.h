@@ -6,8 +6,8 @@
 // Guarantees:  nothing is used before it has matched its checksum. Damaged or malformed bytes give
 //              DATA_LOSS. A file whose checksums are right may still contradict itself, for example
 //              with a filter that lacks a key. Verify() proves that it does not.
-// Memory:      an open file holds its index. Outlines and pages live in the cache, and for as long
-//              as a caller holds them or their block.
+// Memory:      an open file holds its index. Outlines, pages and joined lists live in the cache,
+//              and for as long as a caller holds them or their block.
 // Concurrency: thread-safe. Reads are synchronous, and may wait for the disk.
 #ifndef STORAGE_FILES_ROW_FILE_H_
 #define STORAGE_FILES_ROW_FILE_H_
@@ -26,6 +26,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "runtime/base/time.h"
+#include "storage/files/block_bytes.h"
 #include "storage/files/block_outline.h"
 #include "storage/files/file_form.h"
 #include "storage/files/file_index.h"
@@ -60,7 +61,7 @@ struct TimeSpan {
   }
 };
 
-class RowFile : public std::enable_shared_from_this<RowFile> {
+class RowFile final : public std::enable_shared_from_this<RowFile>, private ListCache {
  public:
   struct Options {
     // The timestamp of the rows that have none.
@@ -151,12 +152,16 @@ class RowFile : public std::enable_shared_from_this<RowFile> {
   absl::StatusOr<FoundRow> FindRow(absl::string_view key, BlockCaching caching,
                                    TimeSpan span) const;
 
-  // `Part` is BlockOutline, RowBlock::Places or Page. Only the last has a `page`.
+  // `Part` is BlockOutline, RowBlock::Places, Page or JoinedList. The last two have a `page`, and
+  // the last a `slice`.
   template <typename Part>
-  std::shared_ptr<const Part> FindCached(size_t number, size_t page = 0) const;
+  std::shared_ptr<const Part> FindCached(size_t number, size_t page = 0, size_t slice = 0) const;
   template <typename Part>
-  void AddToCache(const std::shared_ptr<const Part>& part, size_t number, size_t page = 0) const;
+  void AddToCache(const std::shared_ptr<const Part>& part, size_t number, size_t page = 0,
+                  size_t slice = 0) const;
   bool CacheTakesPages() const;
+  std::shared_ptr<const JoinedList> FindList(size_t block, const ListPlace& list) const override;
+  void KeepList(size_t block, const ListPlace& list, JoinedList joined) const override;
 
   const std::shared_ptr<const leveldb::RandomAccessFile> source_;
   const uint64_t bytes_;

@@ -2,6 +2,8 @@
 #ifndef TESTS_STORAGE_ROW_FILE_RIG_H_
 #define TESTS_STORAGE_ROW_FILE_RIG_H_
 
+#include <leveldb/cache.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -76,8 +78,11 @@ inline absl::Status ReadAllLists(const SectionOutline& section, const BlockBody&
     if (column.strings) RETURN_IF_ERROR(column.strings->ReadAll(body, strings.data()));
     if (!column.numbers) continue;
     RETURN_IF_ERROR(column.numbers->ReadAll(body, numbers.data()));
-    for (const int64_t number : numbers)
+    for (size_t i = 0; i < numbers.size(); ++i) {
+      int64_t number = 0;
+      CHECK(column.numbers->At(body, i, &number) && number == numbers[i]);
       CHECK(!verified || (number >= column.numbers->min() && number <= column.numbers->max()));
+    }
   }
   return absl::OkStatus();
 }
@@ -108,10 +113,13 @@ inline bool ReadInEveryWay(const RowFile& file) {
     it.SeekBefore(key);
     CHECK(!succeeds(it.status()) || !it.valid() || it.key() < key);
     succeeds(file.ReadStoredBlock(i).status());
-    const auto block = file.ReadBlock(i, BlockCaching::kLeave);
-    if (!succeeds(block.status())) continue;
-    for (const SectionOutline& section : (*block)->outline().sections())
-      succeeds(ReadAllLists(section, (*block)->body(), verified.ok()));
+    // If the file has a cache, the second round finds the lists that the first has joined.
+    for (const BlockCaching caching : {BlockCaching::kFill, BlockCaching::kLeave}) {
+      const auto block = file.ReadBlock(i, caching);
+      if (!succeeds(block.status())) continue;
+      for (const SectionOutline& section : (*block)->outline().sections())
+        succeeds(ReadAllLists(section, (*block)->body(), verified.ok()));
+    }
   }
   return verified.ok();
 }
@@ -158,7 +166,9 @@ inline absl::StatusOr<std::shared_ptr<const RowFile>> FileOfBlock(const BlockByt
   std::string index;
   AppendBlockEntry(entry, &index);
   FinishFileIndex({.format = outline->layout().format}, &index);
-  return RowFile::InMemory(bytes.head + bytes.body + index, {});
+  return RowFile::InMemory(
+      bytes.head + bytes.body + index,
+      {.cache = std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(1 << 20))});
 }
 
 // Makes a file of a block that may be malformed. The body gets the size that the head asks for, and

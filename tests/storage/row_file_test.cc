@@ -318,7 +318,7 @@ class CostsOfReads {
     size_t reads = 0;
   };
 
-  CostsOfReads(int numbers, size_t text_bytes) {
+  CostsOfReads(int numbers, size_t text_bytes, RowFile::Options options = {}) {
     runtime::Random random(1);
     RowFileBuilder builder({.cutter = &kLetterCutter}, {.format = FileFormat::kPages});
     for (size_t row = 0; row < kRows; ++row) {
@@ -331,7 +331,7 @@ class CostsOfReads {
       CHECK(builder.Add(KeyAt(row), value).ok());
     }
     source_ = std::make_shared<CountedRowFileSource>(builder.Finish());
-    file_ = *RowFile::Open(source_, source_->content.size(), {});
+    file_ = *RowFile::Open(source_, source_->content.size(), std::move(options));
     TakeCost();
   }
 
@@ -379,6 +379,26 @@ TEST(RowFile, ALookupAndAScanOfOneColumnReadLittleAtAnyWidth) {
     const CostsOfReads::Cost scan = costs.OfScanOfOneColumn();
     EXPECT_LE(scan.bytes, most.scanned_bytes_of_row * CostsOfReads::kRows);
     EXPECT_EQ(scan.reads, 2 * most.blocks) << "the head and one run of pages, for each block";
+  }
+}
+
+TEST(RowFile, ASecondScanOfANarrowColumnNeedsNoPage) {
+  const std::shared_ptr<leveldb::Cache> cache(leveldb::NewLRUCache(64 << 20));
+  const CostsOfReads costs(100, 100, {.cache = cache});
+  // The numbers of a column, and the number of its pages that the block then holds.
+  const auto scan = [&](size_t number, size_t column, BlockCaching caching) {
+    const auto block = *costs.file().ReadBlock(number, caching);
+    const ColumnOutline& outline = block->outline().sections().front().columns[column];
+    std::vector<int64_t> numbers(block->rows());
+    CHECK(outline.numbers->ReadAll(block->body(), numbers.data()).ok());
+    return std::pair(numbers, block->body().fetched_pages());
+  };
+  // Neighbours share their pages, and two blocks have the same places.
+  for (const auto& [number, column] : {std::pair<size_t, size_t>(0, 0), {0, 1}, {1, 1}, {1, 99}}) {
+    const auto [numbers, pages] = scan(number, column, BlockCaching::kLeave);
+    ASSERT_GT(pages, 4);
+    EXPECT_EQ(scan(number, column, BlockCaching::kFill), std::pair(numbers, pages));
+    EXPECT_EQ(scan(number, column, BlockCaching::kFill), std::pair(numbers, size_t{0}));
   }
 }
 
