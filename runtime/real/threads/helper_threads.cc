@@ -146,8 +146,11 @@ HelperThreads::~HelperThreads() {
   for (std::thread& thread : threads_) thread.join();
 }
 
+// Hundreds of clients may each have a lookup in this line. A log write has no account, and passes.
 runtime::Task<void> HelperThreads::Run(absl::AnyInvocable<void()> work) {
-  co_await Call(this, &line_, std::move(work));
+  const bool is_of_client = runtime::CurrentAccount() != nullptr;
+  co_await Call(this, &line_, std::move(work),
+                is_of_client ? runtime::Priority::kReport : runtime::Priority::kShort);
 }
 
 runtime::Task<void> HelperThreads::RunForClient(absl::AnyInvocable<void()> work) {

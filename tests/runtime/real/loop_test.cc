@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/admission/account.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/threads/socket_watch.h"
 #include "runtime/tasks/deadline.h"
@@ -215,6 +216,38 @@ Task<bool> BlockForLong(RealWorld* world) {
 TEST(HelperThreads, ShortWorkDoesNotWaitForLongWork) {
   auto world = TestWorld();
   EXPECT_TRUE(world->RunUntilDone(BlockForLong(world.get())));
+}
+
+Task<int> Release(std::atomic<bool>* released) {
+  *released = true;
+  co_return 0;
+}
+
+// Queues lookups of clients and then a write, while the only helper is held. Returns how many of
+// those lookups had begun before the write.
+Task<int> CountLookupsBeforeAWrite(RealWorld* world) {
+  std::atomic<bool> released = false;
+  std::atomic<int> lookups = 0;
+  const auto look_up = [&] {
+    while (!released) runtime::GiveWay();
+    return ++lookups;
+  };
+  std::vector<Task<int>> calls;
+  calls.reserve(22);
+  for (int i = 0; i < 20; ++i) {
+    calls.push_back(runtime::WithPriority(runtime::Priority::kShort,
+                                          runtime::RunBlocking(&world->blocking(), look_up)));
+  }
+  calls.push_back(runtime::RunBlocking(&world->blocking(), [&] { return lookups.load(); }));
+  calls.push_back(Release(&released));
+  co_return (co_await runtime::WhenAll(std::move(calls)))[20];
+}
+
+TEST(HelperThreads, AWriteOfTheNodePassesTheLookupsOfClients) {
+  RealWorldOptions options = TestOptions();
+  options.helper_threads = 1;
+  auto world = TestWorld(std::move(options));
+  EXPECT_LE(world->RunUntilDone(CountLookupsBeforeAWrite(world.get())), 1);
 }
 
 TEST(HelperThreads, OnlyBackgroundWorkHasALowPriority) {
