@@ -57,6 +57,8 @@ size_t BytesOfRows(const std::vector<storage::Row>& rows) {
   return bytes;
 }
 
+runtime::Duration SwitchTime() { return std::chrono::microseconds(size_t{kSwitchMicroseconds}); }
+
 // A read that can be done in two steps: a brief one on the loop, and the remainder on a helper.
 class RowReader {
  public:
@@ -91,8 +93,10 @@ class RowReader {
            (!scan_left_ || scan_left_->rows_max <= kFirstPageRowsMax);
   }
   bool done() const { return fetched_ == missed_.size() && !scan_left_ && !wanted_.versions; }
-  // Whether the first brief step has left its other keys to a second one.
+  bool has_missed_keys() const { return !missed_.empty(); }
+  // Whether the keys that are left need a brief step on a helper. That step does not pause.
   bool has_paused() const { return has_paused_; }
+  void Pause() { has_paused_ = true; }
   RowsFound Take() { return std::move(found_); }
 
   // A brief step fails with DEADLINE_EXCEEDED at a large row, or after many deleted ones.
@@ -104,7 +108,7 @@ class RowReader {
     const runtime::MonotonicTime began = clock_->Now();
     for (; fetched_ < missed_.size(); ++fetched_) {
       if (brief && !has_paused_ && ShouldLeaveLoop(began)) {
-        has_paused_ = true;
+        Pause();
         return absl::OkStatus();
       }
       const size_t i = missed_[fetched_];
@@ -147,7 +151,7 @@ class RowReader {
   // Keys whose pages are not cached take long. On the loop, they would limit a shard to one core.
   bool ShouldLeaveLoop(runtime::MonotonicTime began) const {
     if (fetched_ == 0 || runtime::Executor::CurrentOrNull() == nullptr) return false;
-    const runtime::Duration switch_time = std::chrono::microseconds(size_t{kSwitchMicroseconds});
+    const runtime::Duration switch_time = SwitchTime();
     const runtime::Duration spent = clock_->Now() - began;
     const auto left = static_cast<int64_t>(missed_.size() - fetched_);
     return spent >= switch_time / 4 && spent / static_cast<int64_t>(fetched_) * left >= switch_time;
@@ -248,6 +252,26 @@ class RowReader {
   bool has_paused_ = false;
 };
 
+// A lookup that follows a slow one closely has probably waited for it, so it goes to a helper. A
+// lone client leaves longer gaps, and a switch of threads would only delay it.
+runtime::Task<absl::Status> ReadBriefly(runtime::Blocking* blocking, ShardMachine* machine,
+                                        std::shared_ptr<RowReader> reader) {
+  const auto step = [reader] { return reader->Step(/*brief=*/true); };
+  const runtime::MonotonicTime began = runtime::Now();
+  if (reader->has_missed_keys() && began < machine->busy_until()) {
+    reader->Pause();
+  } else {
+    const absl::Status status =
+        co_await runtime::RunBlocking(blocking, step, runtime::Blocks::kSeldom);
+    const runtime::MonotonicTime ended = runtime::Now();
+    if (reader->has_missed_keys() && ended - began >= SwitchTime() / 4)
+      machine->set_busy_until(ended + std::min(ended - began, SwitchTime() / 2));
+    if (!reader->has_paused()) co_return status;
+  }
+  // It is still a small read, so it waits neither for memory nor behind long scans.
+  co_return co_await runtime::RunBlocking(blocking, step);
+}
+
 bool IsChosenForFullCache() {
   return storage::IsOneInEight(static_cast<uint64_t>(runtime::Now().nanoseconds()));
 }
@@ -325,10 +349,7 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
   const auto reader =
       std::make_shared<RowReader>(machine, std::move(read), std::move(wanted), since);
   if (reader->MayBeBrief()) {
-    const auto step = [reader] { return reader->Step(/*brief=*/true); };
-    absl::Status status = co_await runtime::RunBlocking(blocking, step, runtime::Blocks::kSeldom);
-    // It is still a small read, so it waits neither for memory nor behind long scans.
-    if (reader->has_paused()) status = co_await runtime::RunBlocking(blocking, step);
+    const absl::Status status = co_await ReadBriefly(blocking, machine, reader);
     if (!absl::IsDeadlineExceeded(status)) CO_RETURN_IF_ERROR(status);
   }
   if (!reader->done()) CO_RETURN_IF_ERROR(co_await ReadRest(blocking, reader));

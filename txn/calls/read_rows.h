@@ -1,5 +1,6 @@
 // Reads the keys or the range that one request asks of a shard: from its row cache, and else from
-// the store. Large reads use a helper thread. Small ones add their rows to the cache.
+// the store. Large reads use a helper thread, and so do slow ones that would keep the loop busy.
+// Small ones add their rows to the cache.
 #ifndef TXN_CALLS_READ_ROWS_H_
 #define TXN_CALLS_READ_ROWS_H_
 

@@ -164,6 +164,9 @@ class ShardMachine final : public paxos::StateMachine {
   // caller sets its timestamp to that of the fill.
   std::optional<storage::ScanRequest> NeighboursFrom(const Key& key) const;
   RowCache& cache() { return cache_; }
+  // A lookup that misses that cache before this time leaves the loop.
+  runtime::MonotonicTime busy_until() const { return busy_until_; }
+  void set_busy_until(runtime::MonotonicTime until) { busy_until_ = until; }
 
   // The request statistics of this replica.
   LoadMeter& load() { return load_; }
@@ -240,6 +243,7 @@ class ShardMachine final : public paxos::StateMachine {
   Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
   std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.
   RowCache cache_;
+  runtime::MonotonicTime busy_until_ = runtime::MonotonicTime::Min();
   size_t unread_commits_ = 0;  // The commits that a follower has applied since its last read.
   // The last slot and the newest version that may have reached the store, even in a failed batch.
   storage::Slot written_slot_;
