@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/account.h"
 #include "runtime/tasks/executor.h"
 #include "runtime/tasks/task_scope.h"
 #include "tests/txn/protocol_fixture.h"
@@ -48,6 +49,7 @@ class TickingLoop final : public runtime::Executor, public runtime::Blocking {
     return RunBriefly(std::move(work));
   }
   runtime::Task<void> RunBriefly(absl::AnyInvocable<void()> work) override {
+    EXPECT_NE(runtime::CurrentAccount(), nullptr) << "log writes would not pass it at the helpers";
     work();
     co_return;
   }

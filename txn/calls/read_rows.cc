@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "runtime/admission/account.h"
 #include "runtime/admission/memory_gauge.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/base/threshold.h"
@@ -272,6 +273,13 @@ runtime::Task<absl::Status> ReadBriefly(runtime::Blocking* blocking, ShardMachin
   co_return co_await runtime::RunBlocking(blocking, step);
 }
 
+// A small read comes without an account. It needs one, so that log writes pass it at the helpers.
+runtime::Task<absl::Status> AsClient(runtime::Task<absl::Status> read) {
+  if (runtime::CurrentAccount() != nullptr) return read;
+  return runtime::WithPriority(runtime::Priority::kShort, std::move(read),
+                               runtime::Account::Kind::kCall);
+}
+
 bool IsChosenForFullCache() {
   return storage::IsOneInEight(static_cast<uint64_t>(runtime::Now().nanoseconds()));
 }
@@ -349,7 +357,7 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
   const auto reader =
       std::make_shared<RowReader>(machine, std::move(read), std::move(wanted), since);
   if (reader->MayBeBrief()) {
-    const absl::Status status = co_await ReadBriefly(blocking, machine, reader);
+    const absl::Status status = co_await AsClient(ReadBriefly(blocking, machine, reader));
     if (!absl::IsDeadlineExceeded(status)) CO_RETURN_IF_ERROR(status);
   }
   if (!reader->done()) CO_RETURN_IF_ERROR(co_await ReadRest(blocking, reader));

@@ -1,9 +1,10 @@
 // HelperThreads: the thread pool for blocking work.
 //
-// Work starts in request order on the most recently idle thread, which wakes fastest. A client's
-// long work has its own queue and threads, so that a full scan does not delay the log write that a
-// commit waits for. That queue serves the classes of its callers by priority. Background work has a
-// third queue, and threads of low priority.
+// Work starts on the most recently idle thread, which wakes fastest. It starts in request order,
+// except that the node's own work passes work that has an account (Turns). A client's long work has
+// its own queue and threads, so that a full scan does not delay the log write that a commit waits
+// for. That queue serves the classes of its callers by priority. Background work has a third queue,
+// and threads of low priority.
 //
 // A queued call lives in its caller's coroutine frame, so the queue allocates nothing and is
 // bounded by the number of callers. Destroying the frame dequeues a call that has not started. It
