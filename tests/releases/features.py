@@ -17,7 +17,7 @@ from story import blocks
 PLACES = "/proc/self/cwd/backups"
 PASSPHRASE = "SET backup.passphrase = 'sesame'"
 # Each name is a pair of a .sql and a .slt file, with the first level that can run them.
-SINCE = {"features": 2, "features_3": 3, "old_results": 3}
+SINCE = {"features": 2, "features_3": 3, "old_results": 3, "features_4": 4}
 
 
 class RegionalNode(Node):
@@ -64,15 +64,21 @@ def check(node: Node, database: str, name: str) -> None:
             assert (result.error, result.rows) == expected, f"{name}.slt:{block.line}: {result}"
 
 
+def names_at(level: int) -> list[str]:
+    """Returns the files of the database app. From level 4, it has the corrected results."""
+    return [name for name, since in SINCE.items()
+            if since <= level and (name != "old_results" or level < 4)]
+
+
 def create(node: Node, level: int) -> None:
     """Makes the database app with all kinds of objects that `level` has."""
     node.sql("CREATE DATABASE app")
     node.sql("ALTER DATABASE app SET app.colour = 'green'")
-    for name in (name for name, since in SINCE.items() if since <= level):
+    for name in names_at(level):
         store(node, "app", name)
 
 
 def use(node: Node, level: int, database: str = "app") -> None:
     """Uses all that create() has made at `level`."""
-    for name in (name for name, since in SINCE.items() if since <= level):
+    for name in names_at(level):
         check(node, database, name)

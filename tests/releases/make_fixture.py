@@ -4,7 +4,7 @@ Usage: PYTHONPATH=tests/cluster make_fixture.py ISOCHRON NAME
 
 ISOCHRON is the released executable and NAME its number. Writes NAME.tar.xz beside this script: a
 lone node and a cluster of three, each stopped in order and killed, with their backups and that
-release's answers.
+release's answers. A further cluster keeps its own time.
 """
 
 import contextlib
@@ -16,11 +16,12 @@ import tempfile
 from pathlib import Path
 
 import features
+import features_4
 from features import HERE, PASSPHRASE, PLACES, RegionalNode, connect
 from layout import expect_row_files, expect_shards, shards_of
 from node_process import ARCHIVE_PORTS, Node, free_port, start_cluster, until
 
-LEVEL = 3  # The recorded release has this level.
+LEVEL = 4  # The recorded release has this level.
 TABLES = "every_type keyless parent child spread altered counted Mixed".split()
 QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT id, v FROM spread WHERE k = 3 ORDER BY 1",
@@ -43,6 +44,8 @@ QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT n, count(*), sum(id) FROM stored.folded GROUP BY 1 ORDER BY 1",
     "SELECT id, n FROM stored.adopted WHERE id IN (99, 100, 101, 29999) ORDER BY 1",
     "SELECT * FROM stored.near_end, stored.between, stored.far_end",
+    "SELECT n, count(*), sum(id) FROM stored.updated GROUP BY 1",
+    "SELECT count(*), to_regclass('stored.dropped') FROM stored.truncated",
 ]
 
 
@@ -51,6 +54,14 @@ def restart(nodes: list[Node], *flags: str) -> None:
         node.stop()
         node.start(*flags)
         until("the node answers", node.answers)
+
+
+def stop(nodes: list[Node], how: signal.Signals) -> None:
+    """Stops the nodes, and removes the files that an archive does not need."""
+    for node in nodes:
+        node.stop(how)
+        Path(node.log).unlink()
+        Path(node.data, "work.spare").unlink()  # It has only zeros, and a node makes it again.
 
 
 def record_placements(node: Node, size: int) -> None:
@@ -173,6 +184,8 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         else:
             nodes[0].start("--replicas", "1")
         until("the node answers", nodes[0].answers)
+        # This database is like an upgraded one. The database app has the corrected results.
+        nodes[0].sql("ALTER DATABASE isochron SET isochron.former_results = on")
         for script in ("contents.sql", "objects.sql"):
             for statement in (HERE / script).read_text().split(";\n"):
                 nodes[0].sql(statement)
@@ -183,23 +196,50 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
                      "TEMPLATE template0")
         record_placements(nodes[0], size)
         nodes[0].sql("CREATE SCHEMA stored")
+        # These two split shards, which would undo the join of record_ranges().
+        features_4.record_origin(nodes[0])
+        moments = features_4.record_versions(nodes[0])
         record_ranges(nodes[0])
+        moments |= features_4.record_deleted_range(nodes, "truncated", "TRUNCATE")
         record_row_files(nodes)
+        until("the history files", lambda: all(
+            features_4.has_history_file(node, moments["updated"]) for node in nodes))
         # A restart moves the rows into LevelDB's tables. Later writes are only in the logs.
         restart(nodes)
         nodes[0].sql("UPDATE spread SET v = v || ' again' WHERE id % 7 = 0")
         for table in ("stored.adopted", "stored.folded"):
             nodes[0].sql(f"UPDATE {table} SET n = 9 WHERE id = 99;"
                          f"DELETE FROM {table} WHERE id = 100")
+        moments |= features_4.record_deleted_range(nodes, "dropped", "DROP")
+        features_4.record_finding(nodes[0])
         record_subscription(nodes[0])
-        (folder / "moments.json").write_text(json.dumps(record_history(nodes[0]), indent=1))
+        moments |= record_history(nodes[0])
+        (folder / "moments.json").write_text(json.dumps(moments, indent=1))
         record_jobs(nodes[0])
+        features_4.record_audit(nodes[0])
         answers = {query: nodes[0].sql(query) for query in QUERIES}
         (folder / "answers.json").write_text(json.dumps(answers, indent=1))
+        assert len(shards_of(nodes[0].sql, "stored.near_end", "stored.far_end")) == 1
+        stop(nodes, how)
+        assert all(features_4.has_history_file(node, moments["updated"]) for node in nodes)
+    finally:
         for node in nodes:
-            node.stop(how)
-            Path(node.log).unlink()
-            Path(node.data, "work.spare").unlink()  # It has only zeros, and a node makes it again.
+            node.end()
+
+
+def record_own_time(isochron: str, folder: Path) -> None:
+    """Leaves three time masters. The other clusters could change to them only with chronyd."""
+    nodes: list[Node] = [
+        RegionalNode(isochron, str(folder), number, clock=features_4.OWN_TIME,
+                     ports=[free_port(ARCHIVE_PORTS) for _ in range(3)])
+        for number in (1, 2, 3)
+    ]
+    try:
+        start_cluster(nodes)
+        until("three time masters", lambda: nodes[0].sql(features_4.MASTERS) == ["3"])
+        nodes[0].sql("CREATE TABLE moments AS SELECT now() AS moment")
+        stop(nodes, signal.SIGKILL)
+        assert all(Path(node.data, "time").exists() for node in nodes)
     finally:
         for node in nodes:
             node.end()
@@ -215,6 +255,11 @@ def main(isochron: str, name: str) -> None:
                 with contextlib.chdir(folder):
                     record(isochron, folder, size, how)
                 archive.add(folder, folder.name)
+        folder = Path(scratch, "3-own-time")
+        folder.mkdir()
+        with contextlib.chdir(folder):
+            record_own_time(isochron, folder)
+        archive.add(folder, folder.name)
 
 
 if __name__ == "__main__":

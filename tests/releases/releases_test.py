@@ -14,6 +14,7 @@ from pathlib import Path
 from unittest import mock
 
 import features
+import features_4
 from features import PASSPHRASE, PLACES, RegionalNode, connect
 from layout import expect_row_files, shards_of
 from node_process import Node, until
@@ -197,7 +198,43 @@ class Releases(unittest.TestCase):
         node.sql(f"ALTER SUBSCRIPTION follower CONNECTION '{features.publisher(node)}'")
         until("the new row", lambda: node.sql("TABLE sent ORDER BY id") == ["1", "2", "3"])
 
+    def check_history_file(self, nodes):
+        """Reads of the past find the versions in the history file, also after a further update."""
+        for node in nodes:
+            self.assertTrue(features_4.has_history_file(node, moment("updated")))
+        nodes[0].sql("UPDATE stored.updated SET n = 3")
+        rows = ("SELECT count(*), sum(n), (SELECT n FROM stored.updated WHERE id = 150) "
+                "FROM stored.updated")
+        with connect(nodes[-1], "isochron") as session:
+            self.assertEqual(["300|900|3"], session.ask(rows))
+            for name, expected in (("inserted", "300|300|1"), ("updated", "300|600|2")):
+                session.ask(f"SET isochron.read_timestamp = '{moment(name)}'")
+                self.assertEqual([expected], session.ask(rows))
+
+    def check_deleted_ranges(self, node):
+        """The rows of a truncated and of a dropped table can still be recovered."""
+        node.sql("INSERT INTO stored.truncated VALUES (1), (1000)")
+        for table in ("truncated", "dropped"):
+            node.sql(f"SELECT isochron.recover_table('stored.{table}', "
+                     f"before => '{moment(table)}')")
+            self.assertEqual(["400|80200"], node.sql(
+                f"SELECT count(*), sum(id) FROM stored.{table}"))
+
+    def check_system_rows(self, node):
+        """The cause of a split, an audit record and the finding of a check are still there."""
+        self.assertEqual(["by hand"], node.sql(features_4.ORIGIN))
+        node.sql("DELETE FROM stored.audited")
+        self.assertEqual(["DELETE", "INSERT"], node.sql(features_4.AUDITED))
+        until("the finding", lambda: features_4.count_problems(node) > 0)
+        node.sql("REINDEX TABLE stored.stale")
+        self.assertEqual([], node.sql("SELECT * FROM isochron.check('{stored.stale}')"))
+        until("the end of the finding", lambda: features_4.count_problems(node) == 0)
+
     def check_features(self, nodes, level):
+        if level >= 4:
+            self.check_history_file(nodes)
+            self.check_deleted_ranges(nodes[0])
+            self.check_system_rows(nodes[0])
         if level >= 3:
             self.check_layout(nodes)
             self.check_subscription(nodes[0])
@@ -249,6 +286,20 @@ class Releases(unittest.TestCase):
 
     def test_cluster_killed(self):
         self.check(3, "killed")
+
+    def test_a_cluster_keeps_its_own_time(self):
+        paths = [one for one in ARCHIVES if level_of(one) >= 4]
+        if not paths:
+            self.skipTest("no archive has level 4")
+        for path in paths:
+            nodes = self.unpack(path, 3, "own-time")
+            for node in nodes:
+                node.clock = features_4.OWN_TIME
+            self.start(nodes)
+            until("three time masters", lambda: nodes[0].sql(features_4.MASTERS) == ["3"])
+            self.assertEqual(["t"], nodes[-1].sql(
+                "UPDATE moments SET moment = now() WHERE moment < now() RETURNING true"))
+            self.doCleanups()
 
     def test_backups(self):
         """A new cluster restores the backups of three nodes."""
