@@ -5,7 +5,8 @@
 //
 // The real world uses helper threads. The simulated world runs the work immediately, and resumes
 // the task after the virtual time that the work costs. A cancelled caller still waits for the work,
-// which may end early at an interrupt check. When all threads are busy, callers wait in order.
+// which may end early at an interrupt check. When all threads are busy, callers wait in a queue. In
+// the real world, the node's own work passes that of clients there.
 #ifndef RUNTIME_WORLD_BLOCKING_H_
 #define RUNTIME_WORLD_BLOCKING_H_
 

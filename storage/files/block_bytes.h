@@ -149,7 +149,7 @@ class BlockBody {
   absl::Status FetchAll() const;
   size_t fetched_pages() const { return owners_.size(); }
 
-  // These are for a list of `count` integers. The first returns null if the cache lacks it.
+  // Returns the cached copy of a list of `count` integers, or null if there is none.
   std::shared_ptr<const JoinedList> FindJoined(const ListPlace& list, size_t count) const;
   // Caches the list if that pays. The caller has read all its slices, and checked their sizes.
   void OfferJoined(const ListPlace& list, size_t count) const;

@@ -164,7 +164,7 @@ class ShardMachine final : public paxos::StateMachine {
   // caller sets its timestamp to that of the fill.
   std::optional<storage::ScanRequest> NeighboursFrom(const Key& key) const;
   RowCache& cache() { return cache_; }
-  // A lookup that misses that cache before this time leaves the loop.
+  // The loop counts as busy with slow lookups until this time. Further ones then go to a helper.
   runtime::MonotonicTime busy_until() const { return busy_until_; }
   void set_busy_until(runtime::MonotonicTime until) { busy_until_ = until; }
 

@@ -146,7 +146,8 @@ HelperThreads::~HelperThreads() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-// Hundreds of clients may each have a lookup in this line. A log write has no account, and passes.
+// Hundreds of clients may each have a lookup in this queue, and a log write must not wait for them
+// all. Only work for a client has an account, so such work gets the lower priority.
 runtime::Task<void> HelperThreads::Run(absl::AnyInvocable<void()> work) {
   const bool is_of_client = runtime::CurrentAccount() != nullptr;
   co_await Call(this, &line_, std::move(work),
