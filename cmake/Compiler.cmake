@@ -26,6 +26,9 @@ elseif(ISOCHRON_SANITIZE MATCHES address)
                            -mllvm=-inline-threshold=50 -mllvm=-inlinehint-threshold=75)
 endif()
 
+# CMake would also look for packages beside each folder of the PATH. The libraries that Conda or
+# Homebrew keep there do not link with Debian's.
+set(CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH OFF)
 find_library(JEMALLOC jemalloc REQUIRED)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)

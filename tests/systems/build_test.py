@@ -152,5 +152,17 @@ class Upgrade(InFolder):
         self.assertEqual(([], 23), self.build())
 
 
+class OtherPackageManagers(InFolder):
+    def test_a_library_beside_a_folder_of_the_path_is_not_used(self):
+        self.write("conda/lib/cmake/absl/abslConfig.cmake", 'message(FATAL_ERROR "Conda\'s")')
+        self.write("project/CMakeLists.txt", f"""cmake_minimum_required(VERSION 3.25)
+            set(CMAKE_CXX_COMPILER_WORKS ON)
+            project(small CXX)
+            include({CMAKE}/Compiler.cmake)
+            find_package(absl REQUIRED)""")
+        self.succeeds("project", "cmake", "-B", "build", "-G", "Ninja", CXX="clang++-19",
+                      PATH=f"{self.folder}/conda/bin:{os.environ['PATH']}")
+
+
 if __name__ == "__main__":
     unittest.main()
