@@ -112,14 +112,14 @@ std::vector<Answer> RecordedTransaction::AnswersTo(const txn::ReadQuery& query,
   return answers;
 }
 
-void RecordedTransaction::Claim(txn::Lock lock, bool may_be_spared) {
+void RecordedTransaction::Claim(txn::Lock lock, const Key* spared_by) {
   using enum DueLocks::From;
   // Every exclusive lock keeps the other writers out, whatever its columns.
   if (lock.mode == txn::LockMode::kExclusive) lock.columns = 0;
   if (lock.mode == txn::LockMode::kShared) lock.columns |= txn::kRowPresence;
   DueLocks::From from = speculates_ ? kConfirmation : kRead;
-  if (may_be_spared && spares_locks_) {
-    from = client_.gateway->core().HasLocalReads(lock.range.start) ? kSafeTime : kCommit;
+  if (spared_by != nullptr && spares_locks_) {
+    from = client_.gateway->core().HasLocalReads(*spared_by) ? kSafeTime : kCommit;
   }
   answers_.dues().Add(attempt_, transaction_->id(), std::move(lock), from, journal_.TrueTime());
 }
@@ -130,9 +130,13 @@ void RecordedTransaction::ClaimFor(const txn::ReadQuery& query, const txn::ReadR
   for (size_t i = 0; i < result.locked.size(); ++i) {
     if (result.locked[i]) Claim({txn::PointRange(query.keys.at(i)), *query.lock, query.columns});
   }
-  for (const Answer& answer : answers) {
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const Answer& answer = answers[i];
     if (txn::IsPoint(answer.range) && !answer.own.empty()) continue;
-    Claim({answer.range, mode, answer.columns}, query.lock_is_optional);
+    // A page of a backward scan may begin outside the table in which the scan's range begins.
+    const size_t keys = answers.size() - query.scans.size();
+    const Key& first = i < keys ? answer.range.start : query.scans[i - keys].range.start;
+    Claim({answer.range, mode, answer.columns}, query.lock_is_optional ? &first : nullptr);
   }
 }
 
@@ -263,7 +267,7 @@ runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExiste
   for (const Answer& answer : answers) {
     if (!answer.own.empty()) continue;
     Claim({answer.range, answer.rows.empty() ? txn::LockMode::kShared : txn::LockMode::kExistence},
-          lock_is_optional);
+          lock_is_optional ? &answer.range.start : nullptr);
   }
   DemandFloors(transaction_->newest_read());
   Answered(std::move(answers));

@@ -93,8 +93,9 @@ class RecordedTransaction {
   // Called after a read that must have confirmed the locks of all earlier ones (TX-TRUE-READS).
   void DemandFloors(runtime::Timestamp through);
   std::vector<Answer> AnswersTo(const txn::ReadQuery& query, const txn::ReadResult& result);
-  // Records the lock that is due to a read. `may_be_spared` says that a near replica may serve it.
-  void Claim(txn::Lock lock, bool may_be_spared = false);
+  // Records the lock that is due to a read. If a near replica may serve it, `spared_by` is the
+  // read's lowest key, whose table decides for how long.
+  void Claim(txn::Lock lock, const txn::Key* spared_by = nullptr);
   void ClaimFor(const txn::ReadQuery& query, const txn::ReadResult& result,
                 const std::vector<Answer>& answers);
   // Narrows the answers of a read that shows only some columns, and adds what they reveal of the
