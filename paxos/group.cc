@@ -152,12 +152,17 @@ void Group::NoteNode(ReplicaId replica, runtime::NodeId node) {
   }));
 }
 
+std::string Group::BequestFor(const Release& release) {
+  if (serving_) return lead_ == release.released.ballot ? machine_->Bequeath() : "";
+  // This leader hands over before it has served, so it passes on what it would have inherited.
+  if (inherited_ && Next(inherited_->last_slot) == release.last_slot) return inherited_->bequest;
+  return release.last_slot == Slot(1) && current() ? machine_->Bequeath() : "";
+}
+
 void Group::Send(Message message) {
   auto* const release = std::get_if<Release>(&message.body);
-  if (release != nullptr && release->successor == message.to && serving_ &&
-      lead_ == release->released.ballot) {
-    release->bequest = machine_->Bequeath();
-  }
+  if (release != nullptr && release->successor == message.to)
+    release->bequest = BequestFor(*release);
   // The flag is set this late so that a reply which waited for the disk cannot undo KeepUp().
   if (auto* const accepted = std::get_if<Accepted>(&message.body)) {
     accepted->may_lag =

@@ -401,6 +401,7 @@ class Group final : private Applier::Listener {
 
   // --- The parts of Drive() ---
   void HandOut(Ready ready);
+  std::string BequestFor(const Release& release);
   // Adds what only the driver knows to a message, and sends it.
   void Send(Message message);
   void GiveToApply();

@@ -30,7 +30,12 @@ active proctype group() {
           WHEN(sender_slot != last_slot && WITH(next_slot), known = false; locked = false)
        :: skip  // Another replica wins.
        fi;
-       ballot++; last_slot++; serving = true
+       ballot++; last_slot++;
+       if
+       :: serving = true
+       :: ballot < 4 ->  // It hands over before it has served.
+          bequests ! last_slot, known, locked; known = false; locked = false
+       fi
      }
   :: bequests ? _, _, _
   :: atomic { serving && !locked && version < 2 -> version++; last_slot++ }

@@ -48,6 +48,7 @@ add_isochron_test(
     key_journal_test.cc
     range_reader_test.cc
     read_rows_test.cc
+    bequest_test.cc
   LINK txn runtime_simulated
   TIMEOUT 1800
   SLICES GatewayWalk=1-2 ShardWalk=1-50 WriteBufferWalk=1-500)

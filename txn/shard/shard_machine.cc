@@ -314,6 +314,11 @@ void ShardMachine::LeadershipGained(paxos::Ballot ballot) {
   if (applied_slot_ == storage::Slot(1)) Inherit(state_.split_locks());
 }
 
+std::string ShardMachine::Bequeath() {
+  if (!leading_) return state_.split_locks();
+  return listener_ != nullptr ? listener_->Bequeath() : "";
+}
+
 void ShardMachine::Inherit(const std::string& bequest) {
   if (listener_ != nullptr) listener_->Inherit(bequest);
 }

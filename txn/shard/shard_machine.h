@@ -200,7 +200,7 @@ class ShardMachine final : public paxos::StateMachine {
   Timestamp GuardNeeded() const override {
     return listener_ != nullptr ? listener_->GuardNeeded() : Timestamp::Max();
   }
-  std::string Bequeath() override { return listener_ != nullptr ? listener_->Bequeath() : ""; }
+  std::string Bequeath() override;
   void Inherit(const std::string& bequest) override;
 
  private:
