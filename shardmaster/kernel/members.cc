@@ -180,8 +180,8 @@ bool IsNeededThere(const Ledger& ledger, size_t shard, const Seat& seat) {
           ledger.demand().InUse(shard) && ledger.wants(shard).votes > 1);
 }
 
-// Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
-// then the most loaded that is not needed where it is. On a tie the leader stays. Witnesses
+// Picks the member to remove: a leaving one first, then an extra one in the most crowded region and
+// zone, then the most loaded that is not needed where it is. On a tie the leader stays. Witnesses
 // go before voters, so that they remain a minority. In a joint configuration it is one of the pair.
 // With `among`, the voters of that quota come first.
 const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = nullptr) {
@@ -190,7 +190,7 @@ const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = n
     const bool leaving = ledger.Leaving(seat);
     const bool is_among = among != nullptr && seat.quota == among && seat.member->voter;
     return std::tuple(is_among, seat.member->paired, !seat.copying, MayGo(ledger, shard, seat),
-                      seat.gone, leaving, !seat.member->has_rows(),
+                      seat.gone, leaving, IsExtra(ledger, shard, seat), !seat.member->has_rows(),
                       leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
                       !ledger.IsHome(shard, node.id), !ledger.demand().IsMainClient(shard, node.id),
                       !IsNeededThere(ledger, shard, seat), node.replicas,

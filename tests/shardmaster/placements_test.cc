@@ -120,6 +120,16 @@ TEST(NamedPlacementTest, RolesChangeEvenWithOneNodeInEachRegion) {
   }
 }
 
+TEST(NamedPlacementTest, ARegionGainsAVoterWhileOthersHaveTooManyAndAWitnessIsMissing) {
+  Picture picture = InRegions({"us", "eu", "sa"}, 3, /*shards=*/2);
+  AddRegion("asia", 3, &picture, /*zones=*/1);
+  PlaceAll(Derived({.voters = "us=3, eu=2, asia=2"}), &picture);
+  FollowAll(&picture);
+  PlaceAll(Derived({.voters = "us=2, eu=1, asia=3", .witnesses = "sa"}), &picture);
+  EXPECT_EQ(FollowToRest(&picture), "");
+  EXPECT_EQ(MembersText(picture, 1), "asia asia asia eu sa:witness us us");
+}
+
 TEST(NamedPlacementTest, LeadersFollowTheOrderOfRegionsAndRepairStaysInside) {
   Picture picture = InRegions({"us", "eu", "asia", "sa"}, 2);
   PlaceAll(Derived({.regions = "asia, eu, us", .survive = "region"}), &picture);
