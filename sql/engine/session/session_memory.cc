@@ -38,7 +38,7 @@ constexpr size_t kLargeAllocationBytes = 2 << 20;
 constexpr size_t kOverdraftBytesMax = 512 << 10;
 // Others may wait for the locks or the memory of an open transaction.
 constexpr runtime::Duration kPatienceWithLocks = std::chrono::seconds(1);
-// A statement that waits half way keeps what it has. So few may, once memory is full.
+// A statement that waits half way keeps what it has. So few may, once none of them can go on.
 constexpr int kHalfwayWaitersMax = 16;
 
 // Like the gauge, these serve all sessions of the process.
@@ -68,6 +68,12 @@ bool NeedsNoMemory(const SessionState& session, const ParsedStatement& statement
 bool IsMemoryExhausted() {
   return runtime::LastMemoryPressure() >= MemoryPressure::kExhausted &&
          runtime::ReadMemoryPressure() >= MemoryPressure::kExhausted;
+}
+
+// Whether a large statement could go on if no other had a claim.
+bool LargeWorkFits() {
+  MemoryGauge* const gauge = MemoryGauge::Current();
+  return gauge->Read() + kLargeWorkBytes <= gauge->marks().exhausted;
 }
 
 }  // namespace
@@ -134,8 +140,7 @@ Task<absl::Status> SessionMemory::AwaitInMidStatement() {
   const std::function<bool()> has_room = [this] {
     // Another task of the statement may have got the claim.
     if (claim_.held() || TryAsLarge()) return true;
-    const bool is_full = runtime::LastMemoryPressure() >= MemoryPressure::kFull;
-    if (is_full && halfway_waiters > kHalfwayWaitersMax) Refuse().IgnoreError();
+    if (halfway_waiters > kHalfwayWaitersMax && !LargeWorkFits()) Refuse().IgnoreError();
     return false;
   };
   co_return co_await Await(MemoryPurpose::kStatement, has_room, Patience());

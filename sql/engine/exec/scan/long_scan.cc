@@ -40,8 +40,8 @@ class LongScanCursor final : public Cursor {
     Batch batch;
     while (batch.empty()) {
       if (!has_entry()) {
+        FreePage();
         CO_ASSIGN_OR_RETURN(page_, co_await pages_.NextFilled());
-        next_ = 0;
         if (page_.empty()) break;
       }
       CO_RETURN_IF_ERROR(DecodeEntries(&batch));
@@ -50,8 +50,8 @@ class LongScanCursor final : public Cursor {
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
     if (!has_entry()) {
+      FreePage();
       CO_ASSIGN_OR_RETURN(page_, co_await pages_.NextFilled());
-      next_ = 0;
       if (page_.empty()) co_return ColumnBatch();
     }
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
@@ -65,6 +65,14 @@ class LongScanCursor final : public Cursor {
 
  private:
   bool has_entry() const { return !columns_.empty() || !pack_.at_end() || next_ < page_.size(); }
+
+  // The scan may have to wait for memory before its next page, and then keeps nothing of the last.
+  void FreePage() {
+    columns_.Set({});
+    pack_ = storage::Decoder("");
+    page_.clear();
+    next_ = 0;
+  }
 
   // Opens the next pack if it must, and moves its next item to `columns_` if it is of that kind.
   absl::Status LoadColumns() {
@@ -80,6 +88,10 @@ class LongScanCursor final : public Cursor {
     if (batch.size == 0 || batch.columns.size() != plan_.columns.size())
       return absl::DataLossError("a page of a scan has other columns than were asked for");
     columns_.Set(std::move(batch));
+    if (pack_.at_end()) {  // An idle cursor need not keep these rows twice.
+      pack_ = storage::Decoder("");
+      std::string().swap(page_[next_ - 1].value);
+    }
     has_had_columns_ = true;
     return absl::OkStatus();
   }
