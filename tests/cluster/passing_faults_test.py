@@ -292,7 +292,8 @@ class RowFiles(ThreeNodes):
                 return re.search(r"paxos.block_damaged .*\.rows: Input/output error", logs)
 
             until("the cause", has_found_them)
-            self.nodes[0].sql("INSERT INTO ballast VALUES (-1, NULL)")
+            # This key lies in no file. The last file of `wide` may have taken in the first rows.
+            self.nodes[0].sql(f"INSERT INTO ballast VALUES ({ROWS}, NULL)")
         self.expect_all_rows("000001")
 
     def test_a_bad_sector_heals_from_peers(self):
