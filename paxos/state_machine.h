@@ -137,8 +137,8 @@ class StateMachine {
   // until it returns true, or for `hand_over_max`.
   virtual bool PrepareHandOver() { return true; }
   // Returns the leader's unlogged state for its successor, a few megabytes at most. Called at the
-  // end of a hand-over, when the replica has stopped serving, before LeadershipLost(). A group's
-  // first leader may hand over before LeadershipGained(), and then passes on what the split left.
+  // end of a hand-over, when the replica has stopped serving, before LeadershipLost(). If a group's
+  // first leader hands over before LeadershipGained(), it returns what the split left for it.
   virtual std::string Bequeath() { return {}; }
   // Delivers that state right after LeadershipGained(), unless another leader may have served in
   // between.

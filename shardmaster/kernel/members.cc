@@ -181,9 +181,9 @@ bool IsNeededThere(const Ledger& ledger, size_t shard, const Seat& seat) {
 }
 
 // Picks the member to remove: a leaving one first, then an extra one in the most crowded region and
-// zone, then the most loaded that is not needed where it is. On a tie the leader stays. Witnesses
-// go before voters, so that they remain a minority. In a joint configuration it is one of the pair.
-// With `among`, the voters of that quota come first.
+// zone, then the most loaded that is not needed where it is. On a tie the leader stays. Extra
+// witnesses go before voters, so that they remain a minority. In a joint configuration it is one of
+// the pair. With `among`, the voters of that quota come first.
 const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = nullptr) {
   const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);

@@ -1,4 +1,4 @@
-// A leader that hands over before it has served loses no locks (TX-BEQUEST).
+// A leader that hands over before it has served loses no locks, and revives none (TX-BEQUEST).
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -51,6 +51,29 @@ TEST_F(EarlyHandOver, PassesOnTheLocksOfThePredecessor) {
   BeginHandOver(1, first, second);
   EXPECT_TRUE(PassesOn(1, second, first, caller, "a"));
   EXPECT_EQ(calls.Commit(caller, 1, {Put("a", "1")}).status(), absl::OkStatus());
+}
+
+TEST_F(EarlyHandOver, PassesOnNoLocksFromBeforeAnotherLeader) {
+  const int first = cluster.AwaitLeader(1);
+  const int second = cluster.FollowerOf(1);
+  const int third = 6 - first - second;
+  Caller caller = calls.Begin();
+  ASSERT_TRUE(calls.LockKey(&caller, 1, "a").ok());
+  // The successor gets the locks, but another replica wins the election, and overwrites the row.
+  BeginHandOver(1, first, second);
+  ASSERT_TRUE(cluster.RunUntil([&] { return Group(second, 1)->replica().standing(); }));
+  const auto id = [](int node) { return runtime::NodeId(static_cast<uint32_t>(node)); };
+  cluster.universe().Partition({{id(second)}, {id(first), id(third)}});
+  ASSERT_TRUE(
+      cluster.RunUntil([&] { return Group(first, 1)->leading() || Group(third, 1)->leading(); }));
+  cluster.universe().Heal();
+  cluster.RunFor(std::chrono::seconds(1));
+  MustCommit(1, {Put("a", "1")});
+  const int winner = cluster.AwaitLeader(1);
+  ASSERT_NE(winner, second);
+  HoldBack(second, 1);
+  BeginHandOver(1, winner, second);
+  EXPECT_FALSE(PassesOn(1, second, winner, caller, "a"));
 }
 
 TEST_F(EarlyHandOver, PassesOnTheLocksOfASplit) {

@@ -38,7 +38,7 @@ constexpr size_t kLargeAllocationBytes = 2 << 20;
 constexpr size_t kOverdraftBytesMax = 512 << 10;
 // Others may wait for the locks or the memory of an open transaction.
 constexpr runtime::Duration kPatienceWithLocks = std::chrono::seconds(1);
-// A statement that waits half way keeps what it has. So few may, once none of them can go on.
+// A statement that waits half way keeps what it has. So only this many wait if none can go on.
 constexpr int kHalfwayWaitersMax = 16;
 
 // Like the gauge, these serve all sessions of the process.

@@ -66,7 +66,7 @@ class LongScanCursor final : public Cursor {
  private:
   bool has_entry() const { return !columns_.empty() || !pack_.at_end() || next_ < page_.size(); }
 
-  // The scan may have to wait for memory before its next page, and then keeps nothing of the last.
+  // The scan may have to wait for memory before its next page, so it frees the last one first.
   void FreePage() {
     columns_.Set({});
     pack_ = storage::Decoder("");
