@@ -10,6 +10,7 @@
 #include "bench/paxos/parts.h"
 #include "bench/paxos/process.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/real/threads/allocator.h"
 
 namespace bench {
 namespace {
@@ -28,6 +29,7 @@ void Sleep(double seconds) { std::this_thread::sleep_for(std::chrono::duration<d
 
 absl::Status MeasureIdleGroups(Bench* bench) {
   ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, Cluster::Start(bench->directory));
+  real::ReturnFreedMemory();  // The groups would reuse what earlier benchmarks have freed.
   const double before = ResidentMegabytes();
   const auto groups = static_cast<uint64_t>(bench->flags.groups);
   RETURN_IF_ERROR(cluster->CreateGroups(1, groups));
