@@ -15,6 +15,7 @@
 #include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/event.h"
 #include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "runtime/world/world.h"
 #include "storage/faults.h"
 #include "storage/log/log_store.h"
