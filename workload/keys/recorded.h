@@ -93,8 +93,8 @@ class RecordedTransaction {
   // Called after a read that must have confirmed the locks of all earlier ones (TX-TRUE-READS).
   void DemandFloors(runtime::Timestamp through);
   std::vector<Answer> AnswersTo(const txn::ReadQuery& query, const txn::ReadResult& result);
-  // Records the lock that is due to a read. If a near replica may serve it, `spared_by` is the
-  // read's lowest key, whose table decides for how long.
+  // Records the lock that is due to a read. If the read may skip its lock, `spared_by` is its
+  // lowest key. The lock is then due at the commit, unless that key's table has local reads.
   void Claim(txn::Lock lock, const txn::Key* spared_by = nullptr);
   void ClaimFor(const txn::ReadQuery& query, const txn::ReadResult& result,
                 const std::vector<Answer>& answers);
