@@ -5,7 +5,7 @@ import time
 from typing import Callable
 
 from bank import Bank
-from node_process import Node, start_cluster, until
+from node_process import Node, is_replicated, start_cluster, until
 from reporting import Record, Say
 
 ACCOUNTS = 1_000_000
@@ -82,7 +82,8 @@ class Story:
                 "SELECT count(*) FROM isochron.shards WHERE 2 = ANY(nodes) OR array_length(nodes,"
                 " 1) <> 3 OR leader IS NULL"
             )
-            == ["0"],
+            == ["0"]
+            and is_replicated(other),
             every=LOOK,
         )
 

@@ -11,7 +11,7 @@ import urllib.error
 import urllib.request
 
 from layout import expect_shards
-from node_process import LIMIT, Node, start_cluster, until
+from node_process import LIMIT, Node, is_replicated, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
 TABLE = "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE) WITH (split_at = '(1500)')"
@@ -38,8 +38,7 @@ def wait_for_members(node, members):
         shards = node.sql("SELECT nodes FROM isochron.shards")
         if any(sorted(one.strip("{}").split(",")) != members for one in shards):
             return False
-        # The member list includes learners, so also wait until no promotion is planned.
-        return "has been copied" not in " ".join(node.sql("SELECT isochron.plan_rebalance()"))
+        return is_replicated(node)
 
     until(f"all shards on nodes {members}", placed, every=0.5)
 

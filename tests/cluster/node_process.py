@@ -168,10 +168,18 @@ class NodeWithoutFolding(Node):
         return super().command("--no-folding", *flags)
 
 
+def is_replicated(node: Node) -> bool:
+    """Whether every shard has the replicas that it should have, each with its copy and its vote.
+
+    The column `nodes` of isochron.shards cannot tell, because it lists learners too.
+    """
+    return node.sql("SELECT count(*) FROM isochron.placements WHERE unmet IS NOT NULL") == ["0"]
+
+
 def start_cluster(nodes: list[Node], *flags: str) -> None:
     """Creates a cluster on the first node and joins the others to it.
 
-    Returns when every shard has three replicas and a leader.
+    Returns when every shard has three voters and a leader, so that any one node may fail.
     """
     nodes[0].start(*flags)
     secret = os.path.join(nodes[0].data, "join-secret")
@@ -179,11 +187,10 @@ def start_cluster(nodes: list[Node], *flags: str) -> None:
         flags = (*flags, "--join-secret-file", secret)
     for node in nodes[1:]:
         node.start("--join", nodes[0].address, *flags)
+    short = (
+        "SELECT count(*) FROM isochron.shards WHERE array_length(nodes, 1) <> 3 OR leader IS NULL"
+    )
     until(
         "three replicas of each shard",
-        lambda: nodes[-1].sql(
-            "SELECT count(*) FROM isochron.shards WHERE array_length(nodes, 1) <> 3 OR leader IS"
-            " NULL"
-        )
-        == ["0"],
+        lambda: nodes[-1].sql(short) == ["0"] and is_replicated(nodes[-1]),
     )
