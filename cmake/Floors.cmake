@@ -42,13 +42,20 @@ set(ISOCHRON_HOT_SOURCES
     sql/engine/commands/commands.cc
     sql/engine/commands/transaction_control.cc
     cluster/loops/shard_map_copy.cc
+    cluster/directory/group_record.cc
     cluster/directory/shard_table.cc
+    cluster/time/cluster_source.cc
+    cluster/time/utc_clock.cc
+    server/real_node.cc
     shardmaster/gauge.cc
+    shardmaster/master.cc
     shardmaster/kernel/splits/cut.cc
     shardmaster/kernel/splits/halves.cc
     # nextval() runs for each inserted row.
     sql/engine/coordination/sequences.cc
     sql/engine/system/sequences.cc
+    # Each statement asks whether its cluster is a standby.
+    sql/services/standby/session_mode.cc
     # Each step of an advisory lock handles its whole queue.
     sql/engine/coordination/advisory_*.cc
     # These handle each row of a backup, a restore, a check, a stream or a subscription.
