@@ -381,7 +381,6 @@ class FailingDisk(unittest.TestCase):
             self.addCleanup(node.end)
         start_cluster(nodes, "--shards", "1")
         a.sql("CREATE TABLE t (id int PRIMARY KEY)")
-        until("three voters", lambda: "copied" not in psql(a, "SELECT isochron.plan_rebalance()"))
         self.assertEqual(["1"], a.sql("SELECT leader FROM isochron.shards"))
         # Linux refuses to remount a disk with open files. This limit fails all writes instead.
         limits = resource.prlimit(a.process.pid, resource.RLIMIT_FSIZE)

@@ -40,8 +40,6 @@ class LoadedCluster(unittest.TestCase):
             cls.addClassCleanup(node.end)
         start_cluster(cls.nodes, "--shards", "1")
         first = cls.nodes[0]
-        until("three voters",
-              lambda: "copied" not in psql(first, "SELECT isochron.plan_rebalance()"))
         first.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
         cls.LOAD(first, wide_rows())
         for node in cls.nodes:

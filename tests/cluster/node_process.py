@@ -19,6 +19,13 @@ PORTS = range(12100, 18000)
 # new ones. No test may listen there: a new node that is called as a member stops (SH-FOUND).
 ARCHIVE_PORTS = range(12000, 12100)
 
+# The column `nodes` of isochron.shards cannot tell this, because it lists learners too.
+# isochron.placements leaves out a shard whose leader does not answer in time.
+UNREPLICATED_SHARDS = (
+    "SELECT shard FROM isochron.shards"
+    " EXCEPT SELECT shard FROM isochron.placements WHERE unmet IS NULL"
+)
+
 # Every node process that this program has launched.
 _launched: list[subprocess.Popen[str]] = []
 
@@ -169,11 +176,8 @@ class NodeWithoutFolding(Node):
 
 
 def is_replicated(node: Node) -> bool:
-    """Whether every shard has the replicas that it should have, each with its copy and its vote.
-
-    The column `nodes` of isochron.shards cannot tell, because it lists learners too.
-    """
-    return node.sql("SELECT count(*) FROM isochron.placements WHERE unmet IS NOT NULL") == ["0"]
+    """Whether every shard has the replicas that it should have, each with its copy and its vote."""
+    return node.sql(UNREPLICATED_SHARDS) == []
 
 
 def start_cluster(nodes: list[Node], *flags: str) -> None:

@@ -104,8 +104,6 @@ class LoadedNodes(unittest.TestCase):
             cls.nodes[0].start("--shards", "1")
         else:
             start_cluster(cls.nodes, "--shards", "1")
-            plan = "SELECT isochron.plan_rebalance()"
-            until("three voters", lambda: "copied" not in psql(cls.nodes[0], plan))
         for table, per_commit in cls.LOADS:
             load(cls.nodes, table, per_commit, cls.FILES)
         for node in cls.nodes:

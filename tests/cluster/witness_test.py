@@ -5,7 +5,7 @@ import sys
 import tempfile
 import unittest
 
-from node_process import LIMIT, Node, until
+from node_process import LIMIT, Node, is_replicated, until
 
 ISOCHRON = sys.argv.pop(1)
 REGIONS = {1: "us", 2: "eu", 3: "asia"}
@@ -33,6 +33,7 @@ class Witness(unittest.TestCase):
         shards = "SELECT witnesses, read_only FROM isochron.shards WHERE tables = 't'"
         until("the witnesses", lambda: us.sql(shards) == ["{3}|{}"] * 2, every=0.5)
         until("the placement", lambda: us.sql("SELECT met FROM isochron.named_placements") == ["t"])
+        until("the voters of the first shard", lambda: is_replicated(us))
         us.sql("INSERT INTO t SELECT n, 1 FROM generate_series(1, 100) n")
         self.assertEqual(["100|100"], eu.sql(SUM))
         eu.stop()

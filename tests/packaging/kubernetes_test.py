@@ -19,6 +19,7 @@ import control_plane
 from containers import GATEWAY, Container, Image, Link, Mount, Process, run
 from control_plane import ControlPlane
 from kubelet import OBJECTS, Kubelet
+from node_process import UNREPLICATED_SHARDS
 from programs import CHART, ROOT, require
 
 LIMIT = 180
@@ -181,6 +182,7 @@ class Site:
         self.until("shards in all zones", lambda: {"a,b,c"} == set(self.sql(
             "SELECT string_agg(zone, ',' ORDER BY zone) FROM isochron.shards"
             " JOIN isochron.nodes ON node = ANY (nodes) GROUP BY shard")))
+        self.until("all voters", lambda: not self.sql(UNREPLICATED_SHARDS))
 
     def transfers(self):
         return int(self.sql("SELECT count(*) FROM bank_transfers")[0])
