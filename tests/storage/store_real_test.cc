@@ -20,6 +20,7 @@
 #include "runtime/tasks/task_scope.h"
 #include "runtime/world/blocking.h"
 #include "storage/files/row_file_builder.h"
+#include "storage/store/database.h"
 #include "storage/store/guards/generation.h"
 #include "storage/store/guards/key_order.h"
 #include "storage/store/snapshots/range_snapshot.h"

@@ -111,6 +111,7 @@ std::vector<txn::ScannedRow> MemoryRows::RunOnBlocks(
 
 void MemoryRows::RunOnMergedBlocks(absl::Span<const txn::ScannedRow> rows,
                                    txn::RowProgram::Pass* pass) const {
+  CHECK(pass != nullptr);
   std::vector<std::shared_ptr<const storage::RowBlock>> wanted;
   std::map<size_t, std::optional<size_t>> places;  // For each block, its place in `wanted`.
   for (const txn::ScannedRow& row : rows) {

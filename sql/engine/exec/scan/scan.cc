@@ -114,7 +114,7 @@ class ScanCursor final : public Cursor {
     return WithLaterRanges(NextPage());
   }
   // Lets the first pages of the later ranges travel with a read of the current one.
-  Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
+  Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) const {
     if (run_.ahead == nullptr || run_.page_rows < kBatchRows) return read;
     return run_.ahead->Run(run_.range, run_.ranges.parts().size(), std::move(read));
   }
