@@ -19,8 +19,8 @@ PORTS = range(12100, 18000)
 # new ones. No test may listen there: a new node that is called as a member stops (SH-FOUND).
 ARCHIVE_PORTS = range(12000, 12100)
 
-# The column `nodes` of isochron.shards cannot tell this, because it lists learners too.
-# isochron.placements leaves out a shard whose leader does not answer in time.
+# Lists the shards that lack a voter, or whose leader does not answer in time. The column `nodes` of
+# isochron.shards does not show a missing voter, because it lists learners too.
 UNREPLICATED_SHARDS = (
     "SELECT shard FROM isochron.shards"
     " EXCEPT SELECT shard FROM isochron.placements WHERE unmet IS NULL"
