@@ -74,8 +74,10 @@ class GrpcServer::CallReactor final : public grpc::ServerUnaryReactor {
         std::move(method), caller, std::move(request), ToMonotonic(call_->raw_deadline()),
         [this](absl::StatusOr<std::string> result) { Reply(std::move(result)); });
     served_ = served;
-    hand_over_.Give();
     ServedCall::Begin(std::move(served));
+    // This comes last, because this thread may have run the loop. gRPC calls neither OnCancel() nor
+    // OnDone() before it has the reactor.
+    hand_over_.Give();
   }
 
  private:
