@@ -58,6 +58,7 @@ class TenantLedger {
   Task<absl::Status> RaiseFees();
   Task<absl::Status> Watch();
   Task<absl::Status> Close();
+  Task<absl::Status> CheckAccounts();
 
  private:
   static constexpr int kTenants = 24;
@@ -210,10 +211,19 @@ Task<absl::Status> TenantLedger::Close() {
                                                 absl::StrJoin(acknowledged_, ","), "}')")));
   if (kept != absl::StrCat(acknowledged_.size()))
     co_return absl::DataLossError("SH-SPLIT: an acknowledged transfer is not in the ledger");
-  CO_ASSIGN_OR_RETURN(const std::string findings,
-                      co_await Ask("SELECT count(*) FROM isochron.check('{accounts}')"));
-  co_return findings == "0" ? absl::OkStatus()
-                            : absl::DataLossError("SH-SPLIT: the check of a table finds a fault");
+  co_return absl::OkStatus();
+}
+
+// A check does not compare a replica that is still being copied, so it runs until it has seen all.
+Task<absl::Status> TenantLedger::CheckAccounts() {
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const std::string problem,
+                        co_await Ask("SELECT problem FROM isochron.check('{accounts}') "
+                                     "ORDER BY problem LIKE '%not compared'"));
+    if (problem.empty()) co_return absl::OkStatus();
+    if (!problem.ends_with("not compared"))
+      co_return absl::DataLossError("SH-SPLIT: the check of a table finds a fault: " + problem);
+  }
 }
 
 // Any work is costly on a node that leads at least `share` of all requests.
@@ -279,6 +289,9 @@ void RunSqlTenants(simulated::Universe* universe) {
   cluster.DemandEnd("a client waits for an answer long after all has healed");
   cluster.Begin(bank.Close());
   cluster.DemandEnd("what was written cannot be read");
+  cluster.Begin(bank.CheckAccounts());
+  cluster.DemandEnd("SH-SPLIT: the check of a table cannot compare all its replicas",
+                    cluster.LongestCopy());
   cluster.DemandRest();
   universe->Note(bank.transfers());
 }

@@ -199,9 +199,13 @@ void ServerCluster::Demand(const std::function<bool()>& done, Duration limit,
   frame_.Demand(watched, limit, what);
 }
 
-void ServerCluster::DemandEnd(absl::string_view what) {
+void ServerCluster::DemandEnd(absl::string_view what, Duration extra) {
   const Duration limit = kSqlClientsEnd + kServerMessagesInLine * frame_.longest_delay();
-  Demand([this] { return under_way_ == 0; }, limit, what);
+  Demand([this] { return under_way_ == 0; }, limit + extra, what);
+}
+
+Duration ServerCluster::LongestCopy() const {
+  return SnapshotMax(node_options_.host, frame_.longest_delay());
 }
 
 void ServerCluster::Chaos(std::vector<Harm> harms, Duration length) {
@@ -214,8 +218,7 @@ void ServerCluster::DemandRest() {
   const txn::ShardServerOptions& shards = node_options_.shards;
   // A lagging replica keeps its stale transactions until a snapshot arrives, so allow time for one.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
-                         2 * node_options_.host.replica.lease + 5s +
-                         SnapshotMax(node_options_.host, frame_.longest_delay());
+                         2 * node_options_.host.replica.lease + 5s + LongestCopy();
   frame_.Demand([this] { return HasOnlyStagedParts(PendingWork()); }, limit,
                 "locks, prepared transactions or outcomes stay when nothing goes on");
   // Each replica that leads in turn may keep the parts for the whole time.

@@ -64,8 +64,10 @@ class ServerCluster {
   // Requires that `done` holds within `limit`, and that the clients never stand still until then
   // (standstill_watcher.h). No fault may be left. `what` is the failure message.
   void Demand(const std::function<bool()>& done, runtime::Duration limit, absl::string_view what);
-  // The same for the end of all work that Begin() has started.
-  void DemandEnd(absl::string_view what);
+  // The same for the end of all work that Begin() has started. It gets `extra` more time.
+  void DemandEnd(absl::string_view what, runtime::Duration extra = {});
+  // How long the copy of a replica may take in this run.
+  runtime::Duration LongestCopy() const;
   // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
   // Waits until every node's clock, log and store are healthy.
