@@ -102,6 +102,8 @@ class ClusterTimeRun {
       const auto member = cluster_.members.find(id);
       if (member == cluster_.members.end() || member->second.has_replicas) continue;
       if (cluster_.row.Has(id) || !AllKnowTheRow()) continue;
+      // A paused node would run on after its removal. With chronyd, TT-CHANGE needs it stopped.
+      if (cluster_.has_chrony && node->paused()) continue;
       cluster_.members.erase(member);
       Restart(id);
     }
