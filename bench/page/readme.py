@@ -55,10 +55,11 @@ def more_nodes(scaling: str) -> str:
         gains = sorted({f"{new / old:.1f}" for old, new in zip(before, after, strict=True)})
         return "–".join(gains) + "x"
 
+    preset = first(r"preset (`[^`]+`)", scaling)[1]
     return (
         "[Spreading](docs/reference/scaling.md#real-nodes) one shard over six nodes, each with an"
         f" eighth of a core, gives {gain('tenants, two runs')} the rate if each tenant's clients"
-        f" use one node, and {gain('transfers')} for random transfers."
+        f" use one node, and {gain('transfers')} for random transfers (preset {preset})."
     )
 
 
