@@ -8,12 +8,14 @@ void EncodeMasters(const truetime::Masters& masters, isochron::server::TimeMaste
   out->set_version(masters.version);
   for (const runtime::NodeId node : masters.from) out->add_from(node.value());
   for (const runtime::NodeId node : masters.to) out->add_to(node.value());
+  for (const runtime::NodeId node : masters.fenced) out->add_fenced(node.value());
 }
 
 truetime::Masters DecodeMasters(const isochron::server::TimeMasters& in) {
   truetime::Masters masters{.version = in.version()};
   for (const uint32_t node : in.from()) masters.from.emplace(node);
   for (const uint32_t node : in.to()) masters.to.emplace(node);
+  for (const uint32_t node : in.fenced()) masters.fenced.emplace(node);
   return masters;
 }
 

@@ -57,18 +57,19 @@ runtime::Task<absl::Status> CheckChronydForChange(const cluster::DataDirectory* 
       std::string(read.message()), ")"));
 }
 
-std::unique_ptr<truetime::TimeSource> WithClusterTime(runtime::World* world,
+std::unique_ptr<truetime::TimeSource> WithClusterTime(runtime::RelayNetwork* network,
                                                       cluster::DataDirectory* data,
                                                       std::unique_ptr<truetime::TimeSource> source,
                                                       bool wanted) {
   if ((!wanted && !data->time()) || source->base() != truetime::BaseClock::kRaw) return source;
   return std::make_unique<cluster::ClusterSource>(
-      world, std::move(source),
+      &network->world(), std::move(source),
       cluster::ClusterSourceOptions{
           .wants_masters = wanted,
           .record = data->time().value_or(cluster::TimeRecord()),
           .is_saved = data->time().has_value(),
-          .save = std::bind_front(&cluster::DataDirectory::SaveTime, data)});
+          .save = std::bind_front(&cluster::DataDirectory::SaveTime, data),
+          .fence = std::bind_front(&runtime::RelayNetwork::FenceNodes, network)});
 }
 
 runtime::Task<absl::Status> CheckTimeOutlives(truetime::TrueTime* truetime, runtime::NodeId node) {

@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "cluster/data_directory.h"
+#include "runtime/relay/relay_network.h"
 #include "runtime/tasks/task.h"
-#include "runtime/world/world.h"
 #include "truetime/source.h"
 #include "truetime/truetime.h"
 
@@ -28,7 +28,7 @@ runtime::Task<absl::Status> CheckChronydForChange(const cluster::DataDirectory* 
                                                   truetime::TimeSource* source, bool wanted);
 
 // Returns `source`, or a cluster::ClusterSource around it. The pointers must outlive the result.
-std::unique_ptr<truetime::TimeSource> WithClusterTime(runtime::World* world,
+std::unique_ptr<truetime::TimeSource> WithClusterTime(runtime::RelayNetwork* network,
                                                       cluster::DataDirectory* data,
                                                       std::unique_ptr<truetime::TimeSource> source,
                                                       bool wanted);

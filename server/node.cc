@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
 #include "cluster/directory/neighbours.h"
 #include "cluster/directory/records.h"
 #include "cluster/time/masters_row.h"
@@ -21,6 +22,7 @@
 #include "server/sharding/local_tables.h"
 #include "server/sharding/table_wishes.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/leases/schema_lease.h"
 #include "sql/engine/exec/scan/scan_program.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/rows/sql_cutter.h"
@@ -110,12 +112,12 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
            std::unique_ptr<cluster::DataDirectory> data, NodeOptions options)
     : network_switch_(world),
       relay_(options.front.database.experiments ? &network_switch_.world() : world,
-             options.shard_loops),
+             options.shard_loops, cluster::kCompare.path),
       world_(relay_.world()),
       options_(WithSqlCutter(WithHistoryBound(std::move(options)))),
       data_(std::move(data)),
       time_refusal_(CheckClusterTime(*data_, *source, options_.cluster_time)),
-      source_(WithClusterTime(&world_, data_.get(), std::move(source), options_.cluster_time)),
+      source_(WithClusterTime(&relay_, data_.get(), std::move(source), options_.cluster_time)),
       cluster_source_(dynamic_cast<cluster::ClusterSource*>(source_.get())),
       truetime_(&world_, std::move(source_),
                 cluster_source_ == nullptr
@@ -201,8 +203,10 @@ Task<absl::Status> Node::Open() {
   }
   enrolment_.Start(cluster_source_);
   if (cluster_source_ != nullptr) {
+    const Duration lease_max =
+        std::max(options_.host.replica.lease + options_.host.slack_max, sql::SchemaLease::kLength);
     master_changer_.emplace(&world_, cluster_source_,
-                            cluster::ChangerBaseOf(&directory_, &gateway_));
+                            cluster::ChangerBaseOf(&directory_, &gateway_, lease_max));
     master_changer_->Start();
   }
   level_keeper_.Start();

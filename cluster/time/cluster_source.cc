@@ -75,7 +75,9 @@ ClusterSource::ClusterSource(runtime::World* world, std::unique_ptr<truetime::Ti
       saved_(options_.is_saved ? std::optional(record_) : std::nullopt),
       ceiling_(Timestamp::Min().nanoseconds()),
       needed_(Timestamp::Min().nanoseconds()),
-      scope_(world->loop(0)) {}
+      scope_(world->loop(0)) {
+  FenceRemoved();
+}
 
 ClusterSource::~ClusterSource() { *self_ = nullptr; }
 
@@ -299,12 +301,20 @@ Task<absl::StatusOr<wire::TimeReply>> ClusterSource::Answer(wire::TimeRequest re
 void ClusterSource::Adopt(const truetime::Masters& masters) {
   if (masters.version <= record_.masters.version) return;
   record_.masters = masters;
+  FenceRemoved();
   changed_.Set();
   ask_now_.Set();
   world_.log().Write(runtime::Severity::kInfo, "truetime.masters",
                      {{"version", masters.version},
                       {"from", truetime::DescribeMasters(masters.from)},
                       {"to", truetime::DescribeMasters(masters.to)}});
+}
+
+void ClusterSource::FenceRemoved() {
+  // A removed node may learn these masters. It must still be able to call itself.
+  if (masters().fenced.empty() || masters().fenced.contains(world_.node())) return;
+  world_.experiments().Probe("cluster.nodes_fenced");
+  options_.fence(masters().fenced);
 }
 
 void ClusterSource::SetObstacle(std::string obstacle) {

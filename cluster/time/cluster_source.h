@@ -6,7 +6,8 @@
 //
 // Place:       the node's TrueTime owns it, and must have the options of ForTrueTime().
 // Masters:     every question and reply names the newest masters that its sender knows. A node
-//              adopts newer ones before it uses the reply (TT-CHANGE).
+//              adopts newer ones before it uses the reply (TT-CHANGE). It fences the removed nodes
+//              that they name before it saves them (TT-FENCE).
 // Rest:        only commits make it write. Without them it also asks less often.
 // Concurrency: loop 0, except for Covers().
 #ifndef CLUSTER_TIME_CLUSTER_SOURCE_H_
@@ -16,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +45,8 @@ struct ClusterSourceOptions {
   bool is_saved = true;
   // Replaces the file durably. It runs off the loop.
   std::function<absl::Status(const TimeRecord&)> save;
+  // Stops all further traffic with these removed nodes.
+  std::function<void(const std::set<runtime::NodeId>&)> fence;
 };
 
 class ClusterSource final : public truetime::CeilingSource {
@@ -93,6 +97,7 @@ class ClusterSource final : public truetime::CeilingSource {
   std::optional<truetime::Interval> Utc(truetime::BaseTime now);
   Report ReportAt(truetime::BaseTime now);
   void Tick(truetime::BaseTime now);
+  void FenceRemoved();
   absl::Status WhyNoReading(truetime::BaseTime now) const;
   void TakeCeiling(runtime::Timestamp ceiling, bool may_rise);
 

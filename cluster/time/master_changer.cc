@@ -114,25 +114,36 @@ Task<absl::Status> MasterChanger::Step() {
   const Masters masters = source_.masters();
   const TimeMembers members = base_.members();
   const MasterSet nodes = NodesOfMembers(members);
+  const MasterSet removed = base_.removed();
   const Reports reports = co_await AskAll(nodes);
   if (source_.masters() != masters) co_return absl::OkStatus();
-  // A node that reads chronyd asks nobody, so all nodes must take part in leaving it.
-  const auto all_nodes = masters.from.empty() ? std::optional(nodes) : std::nullopt;
+  // A node that reads chronyd asks nobody, so each must take part in leaving it, or be fenced.
+  const bool is_on_chrony = masters.from.empty();
+  const auto asked = is_on_chrony ? std::optional(nodes) : std::nullopt;
+  const auto first_step = [&](Masters next) {
+    if (is_on_chrony) next.fenced.insert(removed.begin(), removed.end());
+    return MastersStep{std::move(next), asked};
+  };
   if (!masters.changing()) {
     CO_ASSIGN_OR_RETURN(const MasterSet wanted, Wanted(members, reports));
     if (wanted == masters.to) co_return absl::OkStatus();
     WarnOfRegions(&world_, wanted, members);
-    co_return co_await Commit({masters.Begin(wanted), all_nodes});
+    co_return co_await Commit(first_step(masters.Begin(wanted)));
   }
-  const MasterSet& old = masters.from.empty() ? nodes : masters.from;
+  if (is_on_chrony && !std::ranges::includes(masters.fenced, removed)) {
+    co_return co_await Commit(first_step(masters.Repeat()));
+  }
+  const MasterSet& old = is_on_chrony ? nodes : masters.from;
   const MasterSet unaware = NodesFailing(
       old, reports, [&](const auto& report) { return report.saved_version >= masters.version; });
-  const size_t needed = masters.from.empty() ? old.size() : truetime::MajorityOf(old);
+  const size_t needed = is_on_chrony ? old.size() : truetime::MajorityOf(old);
   if (old.size() - unaware.size() < needed) co_return WaitsFor(unaware, "save the new masters");
-  // Nobody gets a new reading of the old set alone, but earlier ones must expire. This clock may be
-  // slewed by a tenth.
-  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(source_.rules().silence * 9 / 8));
-  co_return co_await Commit({masters.Finish(), all_nodes});
+  // Nobody gets a new reading of the old set alone, but earlier ones must expire. So must the
+  // leases of fenced nodes. This clock may be slewed by a tenth.
+  Duration expiry = source_.rules().silence;
+  if (is_on_chrony && !masters.fenced.empty()) expiry = std::max(expiry, base_.lease_max);
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(expiry * 9 / 8));
+  co_return co_await Commit({masters.Finish(), asked});
 }
 
 absl::StatusOr<MasterSet> MasterChanger::Wanted(const TimeMembers& members,

@@ -4,6 +4,8 @@
 // Steps:       a change begins with masters that name both sets. It ends once no reading of the old
 //              set alone is left. Each step is a commit, so all nodes agree on it. The commit wait
 //              of the second step also brings the new set past all earlier timestamps.
+// Removed:     a removed node may still run on chronyd, and cannot be asked. So the first step away
+//              from chronyd fences those nodes, and is repeated if another is removed (TT-FENCE).
 // Place:       one per node, on loop 0. Only the first master that answers acts, but it is safe if
 //              several do.
 #ifndef CLUSTER_TIME_MASTER_CHANGER_H_
@@ -25,8 +27,12 @@ namespace cluster {
 
 struct MastersStep {
   truetime::Masters next;
-  // If it is set, the step fails unless the cluster has no other nodes.
-  std::optional<std::set<runtime::NodeId>> all_nodes = {};
+  // If it is set, the step fails if the cluster has or had a node that it does not account for.
+  std::optional<std::set<runtime::NodeId>> asked = {};
+
+  bool AccountsFor(runtime::NodeId node) const {
+    return !asked || asked->contains(node) || next.fenced.contains(node);
+  }
 };
 
 struct TimeMember {
@@ -39,6 +45,9 @@ using TimeMembers = std::map<runtime::NodeId, TimeMember>;
 
 struct MasterChangerBase {
   std::function<TimeMembers()> members;  // Without the removed nodes.
+  std::function<std::set<runtime::NodeId>()> removed;
+  // The longest lease that a node can hold. All promises for the future lie within a lease.
+  runtime::Duration lease_max = {};
   // Commits the step, unless its version is taken. Returns the newest masters, after commit wait.
   std::function<runtime::Task<absl::StatusOr<truetime::Masters>>(MastersStep)> commit;
 };

@@ -40,15 +40,19 @@ Task<absl::Status> TakeStep(txn::Transaction* transaction, ShardDirectory* direc
                             const MastersStep* step, truetime::Masters* newest) {
   CO_ASSIGN_OR_RETURN(*newest, co_await LockMastersRow(transaction, txn::LockMode::kExclusive));
   if (newest->version >= step->next.version) co_return absl::OkStatus();
-  if (step->all_nodes) {
+  if (step->asked) {
     // A node that joins later reads the row in the transaction that gives it its number.
     CO_ASSIGN_OR_RETURN(
         const LevelRow level,
         co_await LockLevelRow(transaction, txn::LockMode::kShared, runtime::Level::k1));
     CO_ASSIGN_OR_RETURN(const Directory members, co_await LockMembers(transaction, &level));
     directory->Learn(members);
+    for (const NodeId node : members.removed()) {
+      if (step->AccountsFor(node)) continue;
+      co_return absl::UnavailableError(absl::StrCat("node ", node.value(), " must be fenced"));
+    }
     for (const auto& [node, record] : members.nodes()) {
-      if (step->all_nodes->contains(node)) continue;
+      if (step->AccountsFor(node)) continue;
       co_return absl::UnavailableError(absl::StrCat("node ", node.value(), " must answer"));
     }
   }
@@ -80,8 +84,11 @@ Task<absl::StatusOr<truetime::Masters>> LockMastersRow(txn::Transaction* transac
   co_return absl::DataLossError("the row with the time masters cannot be read");
 }
 
-MasterChangerBase ChangerBaseOf(ShardDirectory* directory, txn::Gateway* gateway) {
+MasterChangerBase ChangerBaseOf(ShardDirectory* directory, txn::Gateway* gateway,
+                                runtime::Duration lease_max) {
   return {.members = std::bind_front(TimeMembersOf, directory),
+          .removed = [directory] { return directory->known().removed(); },
+          .lease_max = lease_max,
           .commit = std::bind_front(CommitStep, directory, gateway)};
 }
 

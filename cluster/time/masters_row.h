@@ -19,7 +19,8 @@ runtime::Task<absl::StatusOr<truetime::Masters>> LockMastersRow(txn::Transaction
                                                                 txn::LockMode mode);
 
 // Lets a MasterChanger work on this row and this directory. The pointers must outlive the result.
-MasterChangerBase ChangerBaseOf(ShardDirectory* directory, txn::Gateway* gateway);
+MasterChangerBase ChangerBaseOf(ShardDirectory* directory, txn::Gateway* gateway,
+                                runtime::Duration lease_max);
 
 }  // namespace cluster
 

@@ -24,6 +24,11 @@ MessageKind TwinOf(MessageKind kind) { return MessageKind(kind.value() | 0x8000'
 
 Task<Reply> AnswerPing(NodeId, std::string) { co_return ""; }
 
+Task<Reply> RefuseRemoved(NodeId node) {
+  co_return absl::UnavailableError(
+      absl::StrCat("node ", node.value(), " was removed from the cluster"));
+}
+
 absl::StatusOr<Envelope> OpenAt(NodeId self, const std::string& bytes) {
   ASSIGN_OR_RETURN(Envelope envelope, Envelope::Decode(bytes));
   if (envelope.target == self) return envelope;
@@ -44,10 +49,11 @@ Network::Registration Both(Network::Registration first, Network::Registration se
 
 }  // namespace
 
-RelayNetwork::RelayNetwork(World* base, int shard_loops)
+RelayNetwork::RelayNetwork(World* base, int shard_loops, std::string open_method)
     : ForwardingWorld(base),
       direct_(base->network()),
       shard_loops_(shard_loops),
+      open_method_(std::move(open_method)),
       forwarded_(base->metrics().GetCounter("isochron_forwarded_total",
                                             "Calls and messages forwarded for other nodes", {})),
       routes_(base, [this](NodeId peer, NodeId hop, Lane lane, Duration timeout) {
@@ -72,6 +78,7 @@ Task<void> RelayNetwork::Close() {
 
 Task<Reply> RelayNetwork::Call(NodeId peer, std::string method, std::string request,
                                Duration timeout, Lane lane) {
+  if (fence_.Stops(peer)) return RefuseRemoved(peer);
   Envelope call{.origin = self(),
                 .target = peer,
                 .timeout = timeout,
@@ -108,6 +115,7 @@ Task<bool> RelayNetwork::Ping(NodeId peer, NodeId hop, Lane lane, Duration timeo
 }
 
 absl::Status RelayNetwork::Send(NodeId peer, MessageKind kind, std::string payload) {
+  if (fence_.Stops(peer)) return absl::OkStatus();
   if (routes_.all_direct()) return direct_.Send(peer, kind, std::move(payload));
   if (Executor* const here = Executor::CurrentOrNull(); shard_loops_ > 1 && here != &loop(0)) {
     loop(0).Post([this, peer, kind, bytes = std::move(payload)]() mutable {
@@ -155,6 +163,11 @@ void RelayNetwork::ForwardMessage(NodeId sender, std::string bytes) {
 
 Network::Registration RelayNetwork::Serve(std::string method, Executor* executor,
                                           CallHandler handler) {
+  if (method != open_method_) {
+    handler = [this, inner = std::move(handler)](NodeId caller, std::string request) {
+      return fence_.Stops(caller) ? RefuseRemoved(caller) : inner(caller, std::move(request));
+    };
+  }
   Registration twin =
       direct_.Serve(TwinOf(method), executor, [node = self(), handler](NodeId, std::string bytes) {
         return DeliverCall(node, &handler, std::move(bytes));
@@ -164,6 +177,9 @@ Network::Registration RelayNetwork::Serve(std::string method, Executor* executor
 
 Network::Registration RelayNetwork::Receive(MessageKind kind, Executor* executor,
                                             MessageHandler handler) {
+  handler = [this, inner = std::move(handler)](NodeId sender, std::string payload) {
+    if (!fence_.Stops(sender)) inner(sender, std::move(payload));
+  };
   Registration twin = direct_.Receive(TwinOf(kind), executor,
                                       [node = self(), handler](NodeId, const std::string& bytes) {
                                         absl::StatusOr<Envelope> message = OpenAt(node, bytes);

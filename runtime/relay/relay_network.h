@@ -7,6 +7,7 @@
 //              again. Messages may be reordered when a route changes.
 // Forwarding:  a relay uses only its direct link, so nothing circles. It has no queue of its own.
 //              Clock stamps cover one hop each.
+// Fence:       calls to and from a fenced node end with UNAVAILABLE, and messages are dropped.
 // Cost:        traffic on a working link is unchanged, byte for byte.
 // Loops:       loop 0 keeps the routes, and watches the calls that pass it. If the node has several
 //              shard loops, the other loops bypass it for as long as all routes are direct.
@@ -15,6 +16,7 @@
 #ifndef RUNTIME_RELAY_RELAY_NETWORK_H_
 #define RUNTIME_RELAY_RELAY_NETWORK_H_
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/relay/envelope.h"
+#include "runtime/relay/fence.h"
 #include "runtime/relay/routes.h"
 #include "runtime/world/forwarding_world.h"
 #include "runtime/world/host_table.h"
@@ -31,14 +34,17 @@ namespace runtime {
 
 class RelayNetwork final : public Network, private ForwardingWorld {
  public:
-  // Starts to forward for other nodes. `base` must outlive this object.
-  explicit RelayNetwork(World* base, int shard_loops = 1);
+  // Starts to forward for other nodes. `base` must outlive this object. A fenced node may still
+  // call `open_method`, and so learn of its removal.
+  explicit RelayNetwork(World* base, int shard_loops = 1, std::string open_method = "");
   Task<void> Close();
 
   // Returns a World that equals the base world but uses this network.
   World& world() { return *this; }
   // The members of the cluster. Any other peer is only ever called directly.
   void SetNodes(std::vector<NodeId> nodes) { routes_.SetNodes(std::move(nodes)); }
+  // Stops all further traffic with these nodes. This node must not be among them.
+  void FenceNodes(const std::set<NodeId>& nodes) { fence_.Add(nodes); }
   // The relay that leads to `peer`, or `peer` itself.
   NodeId NextHop(NodeId peer) const { return routes_.NextHop(peer); }
 
@@ -69,6 +75,8 @@ class RelayNetwork final : public Network, private ForwardingWorld {
 
   Network& direct_;
   const int shard_loops_;
+  const std::string open_method_;
+  Fence fence_;
   HostTable hosts_;
   Counter& forwarded_;
   Routes routes_;

@@ -22,14 +22,18 @@ struct Masters {
   uint64_t version = 0;
   MasterSet from = {};
   MasterSet to = {};
+  // The nodes that had been removed when the cluster left chronyd. They may still run and take
+  // their time from it, so no node that knows these masters talks to them.
+  std::set<runtime::NodeId> fenced = {};
 
   bool changing() const { return from != to; }
   bool only_utc() const { return from.empty() && to.empty(); }
   bool Has(runtime::NodeId node) const { return from.contains(node) || to.contains(node); }
   MasterSet all() const;
 
-  Masters Begin(const MasterSet& next) const { return {version + 1, to, next}; }
-  Masters Finish() const { return {version + 1, to, to}; }
+  Masters Begin(const MasterSet& next) const { return {version + 1, to, next, fenced}; }
+  Masters Repeat() const { return {version + 1, from, to, fenced}; }
+  Masters Finish() const { return {version + 1, to, to, fenced}; }
 
   friend bool operator==(const Masters&, const Masters&) = default;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,15 +44,32 @@ std::unique_ptr<truetime::TimeSource> MakeClusterSource(simulated::NodeWorld* wo
     ++machine->writes;
     return absl::OkStatus();
   };
+  machine->fenced.clear();  // A new process knows only its file.
+  const auto fence = [machine](const std::set<runtime::NodeId>& nodes) { machine->fenced = nodes; };
   return std::make_unique<cluster::ClusterSource>(
       world, std::move(utc),
       cluster::ClusterSourceOptions{.wants_masters = machine->wants_masters,
                                     .record = machine->file.value_or(cluster::TimeRecord()),
                                     .is_saved = machine->file.has_value(),
-                                    .save = save});
+                                    .save = save,
+                                    .fence = fence});
 }
 
 }  // namespace
+
+std::set<runtime::NodeId> TimeCluster::Removed() const {
+  std::set<runtime::NodeId> removed;
+  for (const auto& [node, machine] : machines) {
+    if (!members.contains(node)) removed.insert(node);
+  }
+  return removed;
+}
+
+bool TimeCluster::IsFenced(runtime::NodeId node) const {
+  return left_behind.contains(node) && std::ranges::all_of(members, [&](const auto& member) {
+           return machines.at(member.first).fenced.contains(node);
+         });
+}
 
 ClusterTimeNode::ClusterTimeNode(simulated::NodeWorld* world, TimeCluster* cluster)
     : world_(*world),
@@ -59,6 +77,7 @@ ClusterTimeNode::ClusterTimeNode(simulated::NodeWorld* world, TimeCluster* clust
       truetime_(world, MakeClusterSource(world, cluster), cluster::ClusterSource::ForTrueTime({})),
       changer_(world, &source(),
                {.members = [cluster] { return cluster->members; },
+                .removed = [cluster] { return cluster->Removed(); },
                 .commit = std::bind_front(&ClusterTimeNode::CommitStep, this)}),
       scope_(world->loop(0)) {
   world_.network().SetClockStamper(&truetime_);
@@ -81,7 +100,7 @@ Task<void> ClusterTimeNode::CommitNowAndThen() {
     truetime_.SetClusterNodes(nodes.size());
     source().SetNodes(std::move(nodes));
     const Timestamp commit = truetime_.Now().latest;
-    if (cluster_.is_idle || !truetime_.TimeSafe()) continue;
+    if (cluster_.is_idle || !truetime_.TimeSafe() || cluster_.IsFenced(world_.node())) continue;
     if (!(co_await truetime_.WaitUntilAfter(commit)).ok()) co_return;
     cluster_.committed = std::max(cluster_.committed, commit);
     ++cluster_.commits;
@@ -93,12 +112,11 @@ Task<absl::StatusOr<truetime::Masters>> ClusterTimeNode::CommitStep(cluster::Mas
   const Timestamp commit = truetime_.Now().latest;
   CO_RETURN_IF_ERROR(truetime_.CheckSafe());
   if (cluster_.row.version < step.next.version) {
-    for (const auto& [node, member] : cluster_.members) {
-      if (step.all_nodes && !step.all_nodes->contains(node)) {
-        co_return absl::UnavailableError("a node has joined");
-      }
+    for (const auto& [node, machine] : cluster_.machines) {
+      if (!step.AccountsFor(node)) co_return absl::UnavailableError("a node has joined");
     }
     cluster_.row = step.next;
+    if (!step.next.changing()) cluster_.left_behind = step.next.fenced;
     cluster_.row_written = std::max(cluster_.row_written, commit);
   }
   const truetime::Masters newest = cluster_.row;
@@ -133,7 +151,7 @@ void ClusterTimeWatcher::Watch() {
         (now.earliest < last.earliest || now.latest < last.latest)) {
       universe_.Fail(absl::StrCat("TT-MONOTONE: the interval of node ", id.value(), " went back"));
     }
-    if (!program->truetime().TimeSafe()) continue;
+    if (!program->truetime().TimeSafe() || cluster_.IsFenced(id)) continue;
     if (now.latest < passed_) fail("TT-MAJORITY", "an earlier `earliest`", passed_);
     if (now.latest <= cluster_.committed) fail("TT-CEILING", "a commit", cluster_.committed);
     passed_ = std::max(passed_, now.earliest);
@@ -148,6 +166,7 @@ void ClusterTimeWatcher::WatchSets() {
     ClusterTimeNode* const program = ClusterTimeNode::Of(*node);
     if (program == nullptr || node->clock().suspended() || !program->truetime().TimeSafe())
       continue;
+    if (cluster_.IsFenced(id)) continue;
     const std::vector<std::string> sets =
         absl::StrSplit(program->truetime().last_reading()->detail.reference, " and ");
     for (const std::vector<std::string>& others : in_use) {

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "cluster/time/cluster_source.h"
 #include "cluster/time/master_changer.h"
@@ -20,6 +21,7 @@ struct TimeCluster {
   struct Machine {
     bool wants_masters = true;
     std::optional<cluster::TimeRecord> file = {};
+    std::set<runtime::NodeId> fenced = {};  // By its last process.
     bool disk_fails = false;
     int writes = 0;
   };
@@ -28,10 +30,17 @@ struct TimeCluster {
   std::map<runtime::NodeId, Machine> machines = {};
   cluster::TimeMembers members = {};
   truetime::Masters row = {};
+  // The nodes that the last finished change has left on chronyd.
+  std::set<runtime::NodeId> left_behind = {};
   runtime::Timestamp row_written = runtime::Timestamp::Min();
   // The highest timestamp whose commit wait has ended, and the number of such waits.
   runtime::Timestamp committed = runtime::Timestamp::Min();
   int commits = 0;
+
+  std::set<runtime::NodeId> Removed() const;
+  // Whether the node is left behind, and all members have fenced it. Its clock then affects no read
+  // and no commit.
+  bool IsFenced(runtime::NodeId node) const;
 };
 
 class ClusterTimeNode final : public simulated::NodeProgram {
@@ -57,7 +66,8 @@ class ClusterTimeNode final : public simulated::NodeProgram {
   runtime::TaskScope scope_;
 };
 
-// Checks TT-MAJORITY, TT-CEILING, TT-CHANGE and TT-MONOTONE after every event.
+// Checks TT-MAJORITY, TT-CEILING, TT-CHANGE and TT-MONOTONE after every event, also on removed
+// nodes unless they are fenced (TT-FENCE).
 class ClusterTimeWatcher {
  public:
   // Adds itself to the watchers of `universe`, whose events it outlives.

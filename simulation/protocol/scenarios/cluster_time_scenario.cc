@@ -3,7 +3,7 @@
 // System clocks are seconds apart and are stepped, oscillators drift at the allowed limit, and
 // machines crash, pause and suspend. An operator adds, drains and replaces nodes, and restarts a
 // majority or all of them with clocks that have gone back. In half of the runs the machines have
-// chronyd, and the operator also changes between the two sources.
+// chronyd, and the operator also changes between the two sources. Removed nodes may run on.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -71,7 +71,9 @@ class ClusterTimeRun {
       }
     }
     if (masters.version < cluster_.row.version) return;
-    cluster_.machines[id] = {.wants_masters = wants_masters_, .file = cluster::TimeRecord{masters}};
+    cluster_.machines[id] = {.wants_masters = wants_masters_,
+                             .file = cluster::TimeRecord{masters},
+                             .fenced = masters.fenced};
     cluster_.members[id] = {.zone = absl::StrCat(id.value() % 3)};
     simulated::NodeOptions options;
     options.program = [this, id](runtime::World& world) -> std::unique_ptr<simulated::NodeProgram> {
@@ -102,10 +104,9 @@ class ClusterTimeRun {
       const auto member = cluster_.members.find(id);
       if (member == cluster_.members.end() || member->second.has_replicas) continue;
       if (cluster_.row.Has(id) || !AllKnowTheRow()) continue;
-      // A paused node would run on after its removal. With chronyd, TT-CHANGE needs it stopped.
-      if (cluster_.has_chrony && node->paused()) continue;
       cluster_.members.erase(member);
-      Restart(id);
+      // A node that is paused or cut off does not hear of its removal, and runs on.
+      if (!cluster_.has_chrony || random_.Chance(0.3)) Restart(id);
     }
     const int64_t choice = random_.Uniform(0, 7);
     if (choice == 0) cluster_.is_idle = !cluster_.is_idle;
@@ -229,12 +230,12 @@ class ClusterTimeRun {
 }  // namespace
 
 Scenario ClusterTimeScenario() {
-  return {
-      "cluster-time",
-      "nodes keep their own time through restarts, wrong system clocks and changes of masters",
-      [](simulated::Universe* universe) { ClusterTimeRun(universe).Run(); },
-      {"cluster.clock_started_cold", "cluster.clock_given_up", "cluster.masters_stepped",
-       "simulation.masters_restarted", "simulation.back_to_chrony", "simulation.master_killed"}};
+  return {"cluster-time",
+          "nodes keep their own time through restarts, wrong system clocks and changes of masters",
+          [](simulated::Universe* universe) { ClusterTimeRun(universe).Run(); },
+          {"cluster.clock_started_cold", "cluster.clock_given_up", "cluster.masters_stepped",
+           "cluster.nodes_fenced", "simulation.masters_restarted", "simulation.back_to_chrony",
+           "simulation.master_killed"}};
 }
 
 }  // namespace simulation

@@ -98,6 +98,36 @@ TEST_F(RelayTest, CallsErrorsAndMessagesPassWithTheirOrigin) {
   EXPECT_EQ(Node(2).notes, std::vector<std::string>{"note from 1"});
 }
 
+TEST_F(RelayTest, AFencedNodeIsNotHeardDirectlyOrThroughARelay) {
+  const auto expect_refusal = [this] {
+    EXPECT_EQ(Call("hello").status().message(), "node 1 was removed from the cluster");
+    EXPECT_TRUE(Node(1).network.Send(NodeId(2), kNote, "note").ok());
+    universe_.RunFor(10ms);
+  };
+  Cut(1, 2);
+  DetectTheCut();
+  Node(2).network.FenceNodes({NodeId(1)});
+  ASSERT_NE(Hop(), 2);
+  expect_refusal();
+  universe_.Heal();
+  ASSERT_TRUE(universe_.RunUntil([this] { return Hop() == 2; }, 10s));
+  expect_refusal();
+  EXPECT_EQ(Node(2).handled, 0);
+  EXPECT_TRUE(Node(2).notes.empty());
+}
+
+TEST_F(RelayTest, AFencedNodeGetsNoCallAndNoMessage) {
+  Node(1).network.FenceNodes({NodeId(2)});
+  Node(1).network.FenceNodes({NodeId(4)});
+  EXPECT_EQ(Call("hello").status().message(), "node 2 was removed from the cluster");
+  for (const uint32_t to : {2U, 3U})
+    EXPECT_TRUE(Node(1).network.Send(NodeId(to), kNote, "note").ok());
+  universe_.RunFor(10ms);
+  EXPECT_EQ(Node(2).handled, 0);
+  EXPECT_TRUE(Node(2).notes.empty());
+  EXPECT_EQ(Node(3).notes, std::vector<std::string>{"note from 1"});
+}
+
 TEST_F(RelayTest, ACallWhoseReplyIsLostIsNotRepeated) {
   Cut(2, 1);
   DetectTheCut();
