@@ -43,7 +43,6 @@
 #include "sql/engine/frame/transact.h"
 #include "sql/engine/frame/transaction/route.h"
 #include "sql/engine/frame/trigger_calls.h"
-#include "sql/engine/migration/build_keys.h"
 #include "sql/engine/plan/planner.h"
 #include "sql/engine/roles/passwords.h"
 #include "sql/engine/syntax/scanning/lexeme.h"
@@ -268,8 +267,10 @@ const Object& SourceOfCode(const SchemaStep& step, const Catalog& catalog, const
   }
   // The owner of a partitioned table can give code to partitions that belong to others.
   const Rights rights(catalog);
-  const Table& root = RootOf(catalog, table);
-  return !rights.Owns(table) && rights.Owns(root) ? root : table;
+  for (const Table* up = &table; up != nullptr; up = catalog.ParentOf(*up)) {
+    if (rights.Owns(*up)) return *up;
+  }
+  return table;
 }
 
 // The restricted frames of one statement, by their user. They keep their settings from one
