@@ -2,6 +2,7 @@ add_isochron_test(
   server_test
   SOURCES
     audited_functions_test.cc
+    distant_commit_test.cc
     local_cluster_test.cc
     monitor_test.cc
     simulated_node.cc

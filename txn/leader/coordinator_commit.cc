@@ -39,6 +39,11 @@ bool IsCertain(const absl::Status& refused) {
   return Translate(refused).kind != Refusal::Kind::kUnknown;
 }
 
+// NET-DISTANCE: a report needs a trip to the participant, its replication, and a trip back.
+runtime::Duration ReportsMax(const ShardContext& context) {
+  return context.options.coordinator.reports_max + 3 * context.world.network().round_trip();
+}
+
 }  // namespace
 
 Task<void> Coordinator::RunCommit(GroupPtr group, CommitmentPtr commit) {
@@ -75,7 +80,7 @@ absl::Status Coordinator::CheckLeads(const Commitment& commit) const {
 }
 
 Task<absl::Status> Coordinator::AwaitReports(CommitmentPtr commit, std::vector<GroupId> groups) {
-  const MonotonicTime end = Now() + context_.options.coordinator.reports_max;
+  const MonotonicTime end = Now() + ReportsMax(context_);
   while (!commit->refused && !commit->HaveReported(groups) && Now() < end) {
     CO_RETURN_IF_ERROR(co_await commit->changed.Wait(end));
   }
@@ -91,7 +96,7 @@ Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
   if (commit->HaveReported(commit->readers)) co_return absl::OkStatus();
   co_return Refuse(Refusal::Kind::kAborted,
                    absl::StrCat("a group that the transaction read from did not answer within ",
-                                runtime::FormatDuration(context_.options.coordinator.reports_max)));
+                                runtime::FormatDuration(ReportsMax(context_))));
 }
 
 absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& commit) const {
