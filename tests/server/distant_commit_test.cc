@@ -26,7 +26,7 @@ using testing::IsEmpty;
 TEST(DistantCommitTest, TheCoordinatorWaitsForTheGuardOfADistantShard) {
   simulated::Universe universe(1, {.buggify = false});
   const auto adjust = [](simulated::NodeWorld*, NodeOptions* options) {
-    options->shards.coordinator.reports_max = 100ms;  // That is half of the round trip.
+    options->shards.coordinator.reports_max = 100ms;  // The round trip is 200 ms.
   };
   for (const NodeId node : {NodeId(1), NodeId(2)}) {
     AddMachine(&universe, node, /*shards=*/1, nullptr, 1, adjust);
