@@ -318,6 +318,11 @@ class Oidc(OutsideCase):
         self.assert_refused("bob", good, "does not name this role")
         self.assert_refused("ada", "", "the password is empty")
         self.assert_refused("ada", "pencil", "not a signed JSON Web Token")
+        for place in range(3):
+            for broken in ("l=", "abcde===", "l=ca"):
+                parts = good.split(".")
+                parts[place] = broken
+                self.assert_refused("ada", ".".join(parts), "not a signed JSON Web Token")
         self.assert_refused("ada", good + "A" * 40000, "longer than")
         self.assertIn("does not exist", self.log_in("stranger", self.token("stranger")))
         self.assert_nowhere(*good.split(".")[1:])

@@ -11,7 +11,9 @@
 #include <optional>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "runtime/base/json_text.h"
 
 namespace real {
@@ -30,6 +32,22 @@ constexpr std::array kTokenAlgorithms = {"RS256", "RS384", "RS512", "PS256", "PS
 
 nlohmann::json ParseOutsideJson(absl::string_view text) {
   return nlohmann::json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
+}
+
+// cjose aborts the process if an early '=' cuts such a text to an impossible length. So it gets
+// only texts that pass this test. Some providers add padding.
+bool IsBase64Url(absl::string_view text) {
+  while (!text.empty() && text.back() == '=') text.remove_suffix(1);
+  return text.size() % 4 != 1 && std::ranges::all_of(text, [](unsigned char letter) {
+           return absl::ascii_isalnum(letter) || letter == '-' || letter == '_';
+         });
+}
+
+// Returns null if the text is no token.
+cjose_jws_t* ImportToken(const std::string& text) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '.');
+  if (parts.size() != 3 || !std::ranges::all_of(parts, IsBase64Url)) return nullptr;
+  return cjose_jws_import(text.data(), text.size(), nullptr);
 }
 
 // Returns "" unless the member is a string.
@@ -141,6 +159,10 @@ absl::StatusOr<std::vector<SigningKey>> ReadKeySet(const std::string& document) 
     const std::string type = TextMember(key, "kty");
     const std::string use = TextMember(key, "use");
     if ((type != "RSA" && type != "EC") || (!use.empty() && use != "sig")) continue;
+    const auto is_readable = [&key](const char* name) {
+      return IsBase64Url(TextMember(key, name));
+    };
+    if (!std::ranges::all_of(std::array{"n", "e", "x", "y"}, is_readable)) continue;
     nlohmann::json public_part;
     for (const char* const name : {"kty", "n", "e", "crv", "x", "y"}) {
       if (key.contains(name)) public_part[name] = TextMember(key, name);
@@ -160,8 +182,8 @@ absl::StatusOr<runtime::Duration> VerifyToken(const std::string& token,
   if (token.size() > kTokenBytesMax)
     return absl::UnauthenticatedError("the token is longer than 32 kB");
   const absl::Cleanup clear = [] { ERR_clear_error(); };
-  const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> read(
-      cjose_jws_import(token.data(), token.size(), nullptr), cjose_jws_release);
+  const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> read(ImportToken(token),
+                                                                        cjose_jws_release);
   uint8_t* payload = nullptr;
   size_t size = 0;
   if (read == nullptr || !cjose_jws_get_plaintext(read.get(), &payload, &size, nullptr))
