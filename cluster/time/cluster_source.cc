@@ -311,7 +311,7 @@ void ClusterSource::Adopt(const truetime::Masters& masters) {
 }
 
 void ClusterSource::FenceRemoved() {
-  // A removed node may learn these masters. It must still be able to call itself.
+  // A removed node may find itself in the list. It fences nobody, or its own calls would fail.
   if (masters().fenced.empty() || masters().fenced.contains(world_.node())) return;
   world_.experiments().Probe("cluster.nodes_fenced");
   options_.fence(masters().fenced);

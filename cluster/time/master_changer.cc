@@ -117,7 +117,7 @@ Task<absl::Status> MasterChanger::Step() {
   const MasterSet removed = base_.removed();
   const Reports reports = co_await AskAll(nodes);
   if (source_.masters() != masters) co_return absl::OkStatus();
-  // A node that reads chronyd asks nobody, so each must take part in leaving it, or be fenced.
+  // A node on chronyd asks no master, so every node must save the change or be fenced.
   const bool is_on_chrony = masters.from.empty();
   const auto asked = is_on_chrony ? std::optional(nodes) : std::nullopt;
   const auto first_step = [&](Masters next) {

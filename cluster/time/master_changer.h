@@ -27,7 +27,7 @@ namespace cluster {
 
 struct MastersStep {
   truetime::Masters next;
-  // If it is set, the step fails if the cluster has or had a node that it does not account for.
+  // The nodes that were asked. If set, the step fails unless every other node is fenced.
   std::optional<std::set<runtime::NodeId>> asked = {};
 
   bool AccountsFor(runtime::NodeId node) const {
@@ -46,7 +46,7 @@ using TimeMembers = std::map<runtime::NodeId, TimeMember>;
 struct MasterChangerBase {
   std::function<TimeMembers()> members;  // Without the removed nodes.
   std::function<std::set<runtime::NodeId>()> removed;
-  // The longest lease that a node can hold. All promises for the future lie within a lease.
+  // The longest lease that a node can hold. Guards and safe times never outlast a lease.
   runtime::Duration lease_max = {};
   // Commits the step, unless its version is taken. Returns the newest masters, after commit wait.
   std::function<runtime::Task<absl::StatusOr<truetime::Masters>>(MastersStep)> commit;

@@ -27,7 +27,7 @@ class Fence {
   bool Stops(NodeId node) const { return newest_.load(std::memory_order_acquire)->contains(node); }
 
  private:
-  // Another loop may still read an old version. Each has more nodes than the last, so they are few.
+  // Old sets are kept, because another loop may still read one. Only a new node adds a set.
   std::list<std::set<NodeId>> versions_ = {std::set<NodeId>()};
   std::atomic<const std::set<NodeId>*> newest_ = &versions_.back();
 };

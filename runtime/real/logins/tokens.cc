@@ -34,8 +34,8 @@ nlohmann::json ParseOutsideJson(absl::string_view text) {
   return nlohmann::json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
 }
 
-// cjose aborts the process if an early '=' cuts such a text to an impossible length. So it gets
-// only texts that pass this test. Some providers add padding.
+// Whether the text is well-formed base64url, with or without padding. cjose must get no other
+// text, because it aborts the process on a misplaced '='.
 bool IsBase64Url(absl::string_view text) {
   while (!text.empty() && text.back() == '=') text.remove_suffix(1);
   return text.size() % 4 != 1 && std::ranges::all_of(text, [](unsigned char letter) {

@@ -21,7 +21,7 @@ struct TimeCluster {
   struct Machine {
     bool wants_masters = true;
     std::optional<cluster::TimeRecord> file = {};
-    std::set<runtime::NodeId> fenced = {};  // By its last process.
+    std::set<runtime::NodeId> fenced = {};  // The nodes that its last process has fenced.
     bool disk_fails = false;
     int writes = 0;
   };
