@@ -131,6 +131,25 @@ TEST(PromiseTest, ARecentRowCostsNoSecondRoundTrip) {
   EXPECT_EQ(cluster.TakeTrips(), 2);
 }
 
+TEST(PromiseTest, WritesAfterAnAbortGoAboveTheHoldersSnapshot) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  Transaction* const holder = cluster.Begin(4);
+  ASSERT_TRUE(cluster.Await(4, holder->Get({"a"}, LockMode::kExclusive)).ok());
+  // A gateway with a wide clock would choose such a snapshot.
+  const Timestamp snapshot = cluster->universe().true_time() + 300ms;
+  cluster.TakeTrips();
+  ASSERT_EQ(cluster.Await(4, holder->HoldLocksThrough(snapshot)), absl::OkStatus());
+  ASSERT_EQ(cluster.TakeTrips(), 0);  // The promise alone covers it.
+  cluster->Begin(4, holder->Rollback());
+  cluster->RunFor(SpreadCluster::kRoundTrip);
+
+  Transaction* const writer = cluster.Begin(4);
+  EXPECT_TRUE(cluster.Await(4, TryLock(writer, {"a"}, LockMode::kExclusive)).value()[0]);
+  ASSERT_TRUE(writer->Put("a", "1").ok());
+  EXPECT_GT(cluster.Await(4, writer->Commit()).value(), snapshot);
+}
+
 TEST(PromiseTest, AShardServesWhileItsHandOverWaitsForAPromise) {
   SpreadCluster cluster(1);
   cluster.Fill(4);

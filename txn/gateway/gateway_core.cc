@@ -213,21 +213,17 @@ void GatewayCore::Add(ReadWrite* transaction) { open_.emplace(transaction->id(),
 
 // --- In the background ---
 
-void GatewayCore::Release(const TransactionId& id, const std::vector<GroupId>& groups,
-                          std::optional<Timestamp> read_at, bool has_passed) {
+void GatewayCore::Release(const TransactionId& id, GroupId group, Timestamp read_at, bool waits) {
   if (Executor::Current().crashing() || releases_.closed()) return;
-  for (const GroupId group : groups) {
-    // A release may be skipped, because the leader eventually frees a silent transaction's locks.
-    if (releases_.size() >= options_.transactions_max) return;
-    releases_.Spawn(SendRelease(group, id, read_at.value_or(Timestamp(0)), has_passed));
-  }
+  // A release may be skipped, because the leader eventually frees a silent transaction's locks.
+  if (releases_.size() >= options_.transactions_max) return;
+  releases_.Spawn(SendRelease(group, id, read_at, waits));
 }
 
 Task<void> GatewayCore::SendRelease(GroupId group, TransactionId id, Timestamp read_at,
-                                    bool has_passed) {
+                                    bool waits) {
   // A leader without this guard may hand over, and the next one's clock may be behind.
-  if (!has_passed && !(co_await WaitUntilAfter(read_at, Now() + options_.attempt_max)).ok())
-    co_return;
+  if (waits && !(co_await WaitUntilAfter(read_at, Now() + options_.attempt_max)).ok()) co_return;
   if (LeadsHere(group) && (co_await local_->Release(group, id, read_at)).ok()) co_return;
   proto::ReleaseRequest request;
   wire::Encode(id, request.mutable_id());

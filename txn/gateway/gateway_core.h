@@ -115,10 +115,10 @@ class GatewayCore {
   void Add(ReadWrite* transaction);
   // Unregisters an ended transaction. Idempotent.
   void Remove(const TransactionId& id) { open_.erase(id); }
-  // Releases the transaction's locks in `groups`, in the background and best effort. If it relies
-  // on its reads at `read_at`, that timestamp must pass first (TX-READ-GUARD).
-  void Release(const TransactionId& id, const std::vector<storage::GroupId>& groups,
-               std::optional<runtime::Timestamp> read_at, bool has_passed);
+  // Releases the transaction's locks in `group`, in the background and best effort. Later writes go
+  // above `read_at`. If `waits` is set, it first waits until `read_at` has passed (TX-READ-GUARD).
+  void Release(const TransactionId& id, storage::GroupId group, runtime::Timestamp read_at,
+               bool waits);
   // Sends a keep-alive in the background (TX-ALIVE). The transaction gets the result if still open.
   void KeepAlive(const TransactionId& id, storage::GroupId group,
                  isochron::txn::KeepAliveRequest request);
@@ -130,7 +130,7 @@ class GatewayCore {
   runtime::Task<void> SendKeepAlive(TransactionId id, storage::GroupId group,
                                     isochron::txn::KeepAliveRequest request);
   runtime::Task<void> SendRelease(storage::GroupId group, TransactionId id,
-                                  runtime::Timestamp read_at, bool has_passed);
+                                  runtime::Timestamp read_at, bool waits);
   bool LeadsHere(storage::GroupId group) const {
     return local_ != nullptr && caller_.LeadsHere(group);
   }

@@ -196,7 +196,8 @@ class Transaction {
   // locks, its errors do not end the transaction, and it must not outlive the transaction.
   virtual std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) = 0;
   // Returns once no other transaction can write a locked key at or below `snapshot`, which is at
-  // most Now().latest. The own writes then fit that snapshot (TX-TRUE-READS).
+  // most Now().latest. The transaction's own writes then fit that snapshot (TX-TRUE-READS). That
+  // stays true after a rollback or an abort, but not after a commit request.
   virtual runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) = 0;
 
   // --- Writes ---

@@ -109,8 +109,8 @@ class Participant {
   // Answers whether the transaction is prepared here. If not, logs an abort to make that final.
   runtime::Task<absl::StatusOr<isochron::txn::VoteReply>> Vote(GroupPtr group,
                                                                isochron::txn::VoteRequest request);
-  // Releases a finished or abandoned transaction's locks, unless it is prepared. `committed` is its
-  // commit timestamp, or 0.
+  // Releases a finished or abandoned transaction's locks, unless it is prepared. Later writes go
+  // above `committed`: its commit timestamp, a snapshot that it has relied on, or 0.
   absl::Status Release(const GroupPtr& group, const TransactionId& id,
                        runtime::Timestamp committed);
   // Marks the transaction as alive, and confirms that it has its locks.

@@ -1,7 +1,7 @@
 #include "txn/gateway/read_write/attempt_state.h"
 
+#include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "txn/features.h"
 #include "txn/gateway/session_errors.h"
@@ -52,11 +52,17 @@ void AttemptState::End(absl::Status end) {
 }
 
 void AttemptState::ReleaseAllBut(const CommitPlan& kept, std::optional<Timestamp> read_at) {
-  std::vector<GroupId> groups;
+  // A commit timestamp has passed by now, but a snapshot may lie in the future.
+  const bool waits = read_at && reads.snapshot();
   for (const auto& [group, known] : ledger.groups()) {
-    if (!kept.contains(group)) groups.push_back(group);
+    if (kept.contains(group)) continue;
+    // TX-PROMISE: the leader keeps the part of its promise that the transaction has relied on.
+    const auto locked = reads.locked().find(group);
+    const Timestamp promised =
+        locked == reads.locked().end() ? Timestamp(0) : locked->second.through;
+    core.Release(id, group, read_at.value_or(std::clamp(promised, Timestamp(0), held_through)),
+                 waits);
   }
-  core.Release(id, groups, read_at, /*has_passed=*/!read_at || !reads.snapshot());
 }
 
 Attempt AttemptState::AttemptIn(GroupId group) const {

@@ -43,7 +43,8 @@ class AttemptState {
   absl::Status Fail(const absl::Status& error);
   // Ends the attempt, and leaves its locks alone.
   void End(absl::Status end);
-  // Releases the locks in the groups that `kept` lacks. Later writes go above `read_at`.
+  // Releases the locks in the groups that `kept` lacks. Later writes go above `read_at`. If it is
+  // unset, they go above `held_through`, as far as each group's locks are known to hold.
   void ReleaseAllBut(const CommitPlan& kept, std::optional<runtime::Timestamp> read_at = {});
 
   bool HoldsIn(storage::GroupId group) const { return reads.locked().contains(group); }
@@ -69,6 +70,8 @@ class AttemptState {
   MonotonicTime active_at;      // The last reply, apart from background keep-alives.
   bool locks_promised = false;  // See Transaction::PromiseLocks().
   int reopenings = 0;
+  // The latest timestamp for which Transaction::HoldLocksThrough() has succeeded.
+  runtime::Timestamp held_through = runtime::Timestamp(0);
 
  private:
   enum class Phase : uint8_t { kOpen, kCommitting, kEnded };

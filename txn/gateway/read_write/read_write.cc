@@ -1,5 +1,6 @@
 #include "txn/gateway/read_write/read_write.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -61,7 +62,9 @@ std::unique_ptr<ReadOnly> ReadWrite::Snapshot(const ReadBound& bound) {
 Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
   CO_RETURN_IF_ERROR(state_.CheckOpen());
   state_.reads.Saw(snapshot);
-  co_return co_await locking_reads_.Finish(absl::OkStatus());
+  CO_RETURN_IF_ERROR(co_await locking_reads_.Finish(absl::OkStatus()));
+  state_.held_through = std::max(snapshot, state_.held_through);
+  co_return absl::OkStatus();
 }
 
 void ReadWrite::LimitLockWaits(runtime::Duration limit, absl::Status error) {
