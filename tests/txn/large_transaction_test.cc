@@ -178,6 +178,20 @@ TEST_F(Loads, ThatStayOpenLetASplitHoldOthersBackOnlyOnce) {
   ExpectToCommit("open");
 }
 
+TEST_F(Loads, ThatWereAbandonedMakeASplitFailAtOnce) {
+  Write("abandoned");
+  ASSERT_GT(StagedParts(), 0u);
+  cluster_.world(kGateway).Crash();
+  cluster_.RunFor(std::chrono::seconds(25));  // The locks expire, and the parts stay.
+  const int leader = cluster_.AwaitLeader(1);
+  const SplitOrder order{.generation = 1, .at = "b", .child = GroupId(9)};
+  const runtime::MonotonicTime begin = cluster_.universe().now();
+  const std::optional<absl::Status> split =
+      cluster_.Await(leader, cluster_.program(leader)->shards().Split(GroupId(1), order));
+  EXPECT_THAT(split.value().ToString(), testing::HasSubstr("a large transaction"));
+  EXPECT_LT(cluster_.universe().now() - begin, std::chrono::milliseconds(100));
+}
+
 TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
   std::string value;
   while (value.size() < (5 << 20)) absl::StrAppend(&value, value.size(), std::string(1000, ' '));

@@ -125,8 +125,7 @@ Stager::Hold::Hold(Stager* stager, Key from)
 
 Task<absl::Status> Stager::Hold::AwaitUnstaged(GroupPtr group) {
   const Key& from = *from_;
-  const auto blocks = [&](const TransactionId& id) { return HasStagedFrom(group, id, from); };
-  if (std::ranges::any_of(stager_.outlasted_, blocks)) co_return CheckNotStaged(group, from);
+  if (stager_.WouldWaitInVain(group, from)) co_return CheckNotStaged(group, from);
   const MonotonicTime begin = runtime::Now();
   if (begin >= stager_.holds_again_at_) stager_.holds_until_ = begin + kHoldMax;
   const MonotonicTime end = stager_.holds_until_;
@@ -136,6 +135,7 @@ Task<absl::Status> Stager::Hold::AwaitUnstaged(GroupPtr group) {
   const std::multiset<Key>& proposed = stager_.proposed_parts_;
   while (MachineOf(group).HasStagedFrom(from) || proposed.upper_bound(from) != proposed.end()) {
     CO_RETURN_IF_ERROR(stager_.participant_.CheckLeads(group));
+    if (stager_.WouldWaitInVain(group, from)) co_return CheckNotStaged(group, from);
     if (runtime::Now() >= end) {
       if (end == begin + kHoldMax) stager_.outlasted_.insert(awaited.begin(), awaited.end());
       co_return CheckNotStaged(group, from);
@@ -144,6 +144,19 @@ Task<absl::Status> Stager::Hold::AwaitUnstaged(GroupPtr group) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kHoldLook));
   }
   co_return absl::OkStatus();
+}
+
+bool Stager::WouldWaitInVain(const GroupPtr& group, const Key& from) const {
+  const auto blocks = [&](const TransactionId& id) { return HasStagedFrom(group, id, from); };
+  // A silent transaction keeps its parts for longer than a split would wait.
+  const MonotonicTime heard_since = runtime::Now() - context_.options.participant.silence_max;
+  const auto blocks_in_silence = [&](const auto& one) {
+    const auto& [id, heard] = one;
+    return heard < heard_since && !participant_.IsOpen(id) && !participant_.HasEndedRecently(id) &&
+           !draining_.contains(id) && blocks(id);
+  };
+  return std::ranges::any_of(outlasted_, blocks) ||
+         std::ranges::any_of(seen_open_, blocks_in_silence);
 }
 
 bool Stager::HoldsBack(const GroupPtr& group, const TransactionId& id, const Key& end) const {

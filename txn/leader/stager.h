@@ -52,6 +52,8 @@ class Stager {
   void End() { idle_since_ = idle_since_.value_or(runtime::Now()); }
 
  private:
+  // Whether a split of the keys from `from` on would wait for a transaction that will not end soon.
+  bool WouldWaitInVain(const GroupPtr& group, const Key& from) const;
   // Whether a split holds back a part of `id` whose keys lie below `end`.
   bool HoldsBack(const GroupPtr& group, const TransactionId& id, const Key& end) const;
   // Waits while HoldsBack(). Refuses the part before the gateway would send it a second time.
