@@ -42,8 +42,9 @@ struct RowJobContext {
   std::function<runtime::Task<absl::StatusOr<std::unique_ptr<RowAccess>>>()> lock_tables = {};
   // The table in `before` whose rows a rewrite reads, if it has another id than the one it writes.
   std::optional<TableId> source = {};
-  // If set, it returns the `session` for the work on a table.
-  std::function<std::shared_ptr<const SessionFacts>(const Table&)> session_for = {};
+  // If set, it returns the session for the functions of a table's index. For a null index, it
+  // returns the `session` for the other work on the table.
+  std::function<std::shared_ptr<const SessionFacts>(const Table&, const Index*)> session_for = {};
 };
 
 class RowJob {

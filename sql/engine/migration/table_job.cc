@@ -90,6 +90,7 @@ class TableJob final : public RowJob {
   };
   struct Output {
     const Index* index;
+    std::shared_ptr<const SessionFacts> session;  // It runs the functions of `rows`.
     IndexRows rows;
     IndexCodec codec;
   };
@@ -207,9 +208,12 @@ absl::Status TableJob::BindIndexes(const RowWork& work) {
   for (const Index& index : table_.indexes) {
     if (!rewrite_ && std::ranges::count(work.fill, index.id) == 0) continue;
     RETURN_IF_ERROR(CheckKeysAreCurrent(table_, index));
+    std::shared_ptr<const SessionFacts> session =
+        context_.session_for ? context_.session_for(table_, &index) : context_.session;
     ASSIGN_OR_RETURN(IndexRows rows,
-                     IndexRows::Make(*context_.after, table_, index, context_.session.get()));
-    outputs_.push_back({&index, std::move(rows), IndexCodec(*context_.after, table_, index)});
+                     IndexRows::Make(*context_.after, table_, index, session.get()));
+    outputs_.push_back(
+        {&index, std::move(session), std::move(rows), IndexCodec(*context_.after, table_, index)});
   }
   return absl::OkStatus();
 }
@@ -409,7 +413,7 @@ size_t UniqueBytesOf(const Index& index, const IndexCodec& codec, const Row& row
 absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entry* entry,
                                   const EntrySink& sink) const {
   std::string listed;
-  for (const auto& [index, index_rows, codec] : outputs_) {
+  for (const auto& [index, session, index_rows, codec] : outputs_) {
     ASSIGN_OR_RETURN(const bool included, index_rows.Complete(row));
     if (!included) continue;
     if (index->inverted) {

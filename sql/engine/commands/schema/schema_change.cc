@@ -273,17 +273,31 @@ const Object& SourceOfCode(const SchemaStep& step, const Catalog& catalog, const
   return table;
 }
 
+// Returns the table whose owner runs an index's functions. That is the table on which the index was
+// created, which may be a parent. If the user does not own that table, it is the highest table
+// below it that the user owns, if there is one.
+const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Index& index) {
+  const Table* const parent = index.parent.empty() ? nullptr : catalog.ParentOf(*table);
+  const Index* const above = parent == nullptr ? nullptr : parent->FindIndex(index.parent);
+  if (above == nullptr) return table;
+  const Table* const source = SourceOfIndex(catalog, parent, *above);
+  const Rights rights(catalog);
+  return rights.Owns(*table) && !rights.Owns(*source) ? table : source;
+}
+
 // The restricted frames of one statement, by their user. They keep their settings from one
 // partition to the next.
 using OwnerFrames = std::map<std::string, std::shared_ptr<Frame>>;
 
 // The job outlives the statement's frame, so it gets one that depends only on the transaction.
 std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const SchemaStep* step,
-                                                    OwnerFrames* owners, const Table& table) {
+                                                    OwnerFrames* owners, const Table& table,
+                                                    const Index* index) {
   auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   job_frame->UseCatalog(frame->stored_catalog());
   if (!frame->catalog().enforces_rights()) return job_frame;
-  const Object& source = SourceOfCode(*step, frame->catalog(), table);
+  const Object& source = index != nullptr ? *SourceOfIndex(frame->catalog(), &table, *index)
+                                          : SourceOfCode(*step, frame->catalog(), table);
   job_frame->ActAsOwnerOf(source);
   // As in PostgreSQL, the user's own defaults and conversions may work with the session.
   const bool builds_index = std::ranges::any_of(step->edit.row_work, [](const RowWork& work) {
