@@ -14,6 +14,7 @@ add_isochron_test(
     scale_test.cc
     shard_loops_test.cc
     shard_repair_test.cc
+    slot_start_test.cc
     time_change_test.cc
     transaction_rows_test.cc
     redaction_test.cc

@@ -1,6 +1,7 @@
 add_floor(
   sql/engine/frame
   SOURCES
+    await_passed.cc
     bound_statement.cc
     builtin_calls.cc
     catch_up.cc

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "runtime/base/status_macros.h"
+#include "sql/engine/frame/await_passed.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
@@ -74,6 +75,9 @@ Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
   }
   CO_ASSIGN_OR_RETURN(const runtime::Timestamp snapshot,
                       co_await frame->transaction()->reader().ExportSnapshot());
+  // TX-EXPORT: without this wait, the exporter could commit below the snapshot. Importers would
+  // then see its writes.
+  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, snapshot));
   co_return Datum(SnapshotName(snapshot));
 }
 

@@ -15,6 +15,7 @@
 #include "sql/engine/define/features.h"
 #include "sql/engine/exec/stream_events.h"
 #include "sql/engine/expression/wrap.h"
+#include "sql/engine/frame/await_passed.h"
 #include "sql/engine/frame/features.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
@@ -41,7 +42,7 @@ namespace {
 Task<absl::StatusOr<Datum>> CurrentLsn(const Function*, Row, Frame* frame) {
   CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
   // Later commits must lie behind the position.
-  CO_RETURN_IF_ERROR(co_await frame->session().database.catalogs().truetime().WaitUntilAfter(end));
+  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, end));
   co_return LsnDatum(end);
 }
 

@@ -11,6 +11,7 @@
 #include "sql/engine/catalog/records/catalog_rows.h"
 #include "sql/engine/catalog/rights/rights.h"
 #include "sql/engine/define/features.h"
+#include "sql/engine/frame/await_passed.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/services/changes/lsn.h"
 #include "sql/services/changes/output_plugin.h"
@@ -102,6 +103,8 @@ Task<absl::StatusOr<Timestamp>> CreateSlotAt(Frame* frame, std::string name, std
     return absl::OkStatus();
   };
   CO_RETURN_IF_ERROR(co_await EditSlot(&database.gateway(), name, create));
+  // CS-SLOT: a leader with a narrower clock could otherwise give a later commit a lower timestamp.
+  if (!position) CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, made.confirmed));
   co_return made.confirmed;
 }
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "sql/engine/history/snapshot_name.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {
@@ -182,6 +183,17 @@ TEST_F(GiveWayTest, ABlockThatBeginsWithAnExportOutlivesASchemaChange) {
   EXPECT_THAT(Ada("SAVEPOINT p; SELECT m FROM u"), StartsWith("42703"));
   EXPECT_THAT(ReportOf(cluster_.client("ada")->status()).hint, HasSubstr("new transaction"));
   EXPECT_EQ(Ada("ROLLBACK TO p; COMMIT"), "COMMIT");
+}
+
+// A commit timestamp is above the true time of the request. So importers cannot see that commit.
+TEST_F(GiveWayTest, AnExportReturnsAfterItsSnapshotHasPassed) {
+  Ada("SET isochron.isolation_levels = on");
+  for (const std::string level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    Ada("BEGIN ISOLATION LEVEL " + level);
+    const auto snapshot = ParseSnapshotName(Ada("SELECT pg_export_snapshot()"));
+    EXPECT_LT(snapshot.value(), cluster_.cluster().universe().true_time()) << level;
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  }
 }
 
 TEST_F(GiveWayTest, AnExporterReadsATableThatWasChangedBeforeItsFirstUse) {
