@@ -43,7 +43,7 @@ bool IsBase64Url(absl::string_view text) {
          });
 }
 
-// Returns null if the text is no token.
+// Returns null if the text is not a well-formed token.
 cjose_jws_t* ImportToken(const std::string& text) {
   const std::vector<absl::string_view> parts = absl::StrSplit(text, '.');
   if (parts.size() != 3 || !std::ranges::all_of(parts, IsBase64Url)) return nullptr;
