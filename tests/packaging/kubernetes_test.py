@@ -29,6 +29,8 @@ BUCKET = f"s3://bucket/second?endpoint=http://{GATEWAY}:9000"
 VALUES = ["backup.place=/backups/first", "backup.claim=backups", "backup.every=20 seconds",
           "backup.passphraseSecret=passphrase", "monitoring.podMonitor=true",
           "monitoring.alerts=true"]
+UNSETTLED_TIME_MASTERS = ("SELECT node FROM isochron.cluster_time"
+                          " WHERE cardinality(masters) < 3 OR next_masters IS NOT NULL")
 
 
 def url_of(host, mode="verify-full"):
@@ -183,6 +185,7 @@ class Site:
             "SELECT string_agg(zone, ',' ORDER BY zone) FROM isochron.shards"
             " JOIN isochron.nodes ON node = ANY (nodes) GROUP BY shard")))
         self.until("all voters", lambda: not self.sql(UNREPLICATED_SHARDS))
+        self.until("the time masters", lambda: not self.sql(UNSETTLED_TIME_MASTERS))
 
     def transfers(self):
         return int(self.sql("SELECT count(*) FROM bank_transfers")[0])
@@ -191,6 +194,10 @@ class Site:
 def install(site):
     site.await_helm(site.launch_release())
     site.client = site.start_client(["sleep", "infinity"], "client")
+    # The founder must not stop while it is the only time master, which it is for some seconds.
+    site.until("a founder that may stop",
+               lambda: site.in_pod("db-0", "bash", "/chart/node.sh", "can-restart")[0])
+    assert site.sql("SELECT masters FROM isochron.cluster_time WHERE node = 1") == ["{1,2,3}"]
     site.await_members(3)
     for ordinal in range(3):
         machine = site.api.call("GET", f"{OBJECTS}/pods/db-{ordinal}")["spec"]["nodeName"]

@@ -22,7 +22,8 @@ WITH marks AS MATERIALIZED (
   SELECT shard, unnest(members) AS node FROM shards WHERE led
   EXCEPT SELECT shard, node FROM caught_up
 ), clocks AS MATERIALIZED (
-  SELECT node, clock_offset, masters || next_masters AS masters FROM isochron.cluster_time
+  SELECT node, clock_offset, masters AS present_masters, masters || next_masters AS masters
+  FROM isochron.cluster_time
 ), silent_masters AS (
   SELECT unnest(masters) AS node FROM clocks WHERE node = :node AND node = ANY (masters)
   EXCEPT SELECT node FROM clocks WHERE clock_offset IS NOT NULL OR node = :node
@@ -33,6 +34,11 @@ WITH marks AS MATERIALIZED (
   FROM shards WHERE wanted >= 3 AND cardinality(members) < 3
   UNION ALL
   SELECT 'others', format('time master %s is silent', node) FROM silent_masters
+  UNION ALL
+  -- A new cluster needs some seconds to get three time masters.
+  SELECT 'others', format('node %s is still the only time master', node) FROM clocks
+  WHERE node = :node AND present_masters = ARRAY[node]
+        AND EXISTS (SELECT FROM shards WHERE cardinality(members) >= 3)
   UNION ALL
   -- A new node does not wait for the replicas that are moving to it.
   SELECT CASE WHEN node = :node THEN 'own' ELSE 'others' END,
