@@ -276,13 +276,21 @@ const Object& SourceOfCode(const SchemaStep& step, const Catalog& catalog, const
 // Returns the table whose owner runs an index's functions. That is the table on which the index was
 // created, which may be a parent. If the user does not own that table, it is the highest table
 // below it that the user owns, if there is one.
-const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Index& index) {
-  const Table* const parent = index.parent.empty() ? nullptr : catalog.ParentOf(*table);
-  const Index* const above = parent == nullptr ? nullptr : parent->FindIndex(index.parent);
-  if (above == nullptr) return table;
-  const Table* const source = SourceOfIndex(catalog, parent, *above);
+const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Index* index) {
+  std::vector<const Table*> upwards = {table};
+  while (!index->parent.empty()) {
+    const Table* const parent = catalog.ParentOf(*upwards.back());
+    index = parent == nullptr ? nullptr : parent->FindIndex(index->parent);
+    if (index == nullptr) break;
+    upwards.push_back(parent);
+  }
+  const Table* const origin = upwards.back();
   const Rights rights(catalog);
-  return rights.Owns(*table) && !rights.Owns(*source) ? table : source;
+  std::erase_if(upwards, [&rights](const Table* one) { return !rights.Owns(*one); });
+  if (upwards.empty()) return origin;
+  // A superuser gains nothing from a partition's owner, so its functions run as in PostgreSQL.
+  const Role* const owner = catalog.FindRole(origin->owner);
+  return owner == nullptr || owner->attributes.superuser ? upwards.front() : upwards.back();
 }
 
 // The restricted frames of one statement, by their user. They keep their settings from one
@@ -296,7 +304,7 @@ std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const SchemaSt
   auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   job_frame->UseCatalog(frame->stored_catalog());
   if (!frame->catalog().enforces_rights()) return job_frame;
-  const Object& source = index != nullptr ? *SourceOfIndex(frame->catalog(), &table, *index)
+  const Object& source = index != nullptr ? *SourceOfIndex(frame->catalog(), &table, index)
                                           : SourceOfCode(*step, frame->catalog(), table);
   job_frame->ActAsOwnerOf(source);
   // As in PostgreSQL, the user's own defaults and conversions may work with the session.
