@@ -117,7 +117,10 @@ class Cost(Case):
             with self.subTest(removal):
                 node.sql("DROP TABLE IF EXISTS t")
                 node.sql(f"CREATE TABLE t (id int PRIMARY KEY, a int, s text) {create}")
+                loaded = versions_applied(node) + (40_000 if "INDEX" in create else 20_000)
                 node.sql(fill("t", 1, 20_000))
+                # A commit returns before the replicas have applied its rows.
+                until("the load's rows", lambda loaded=loaded: versions_applied(node) >= loaded)
                 if "split_at" in create:
                     expect_shards(node.sql, 3, "t")
                 before = versions_applied(node)
