@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/tasks/sleep.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/schema_leftovers.h"
@@ -62,8 +63,9 @@ constexpr PlacementShape kPlacementShapes[] = {
 // Gives each region a placement with its name, and changes those at random.
 class RegionPlacer {
  public:
-  RegionPlacer(simulated::Universe* universe, SessionConnector* connector)
-      : universe_(*universe), client_(connector, kRegionsPatience) {
+  RegionPlacer(simulated::Universe* universe, SessionConnector* connector,
+               runtime::Duration copying_max)
+      : universe_(*universe), client_(connector, kRegionsPatience), copying_max_(copying_max) {
     std::map<std::string, int> nodes;
     for (const auto& [id, world] : universe->nodes())
       ++nodes[std::string(universe->wire().links().RegionOf(id))];
@@ -126,21 +128,35 @@ class RegionPlacer {
     co_return done.status();
   }
 
-  // The query's rows say what is still missing.
+  double SnapshotBytesReceived() {
+    double bytes = 0;
+    for (const auto& [id, world] : universe_.nodes())
+      bytes += world->metrics().GetCounter("isochron_paxos_snapshot_bytes_total", "", {}).value();
+    return bytes;
+  }
+
+  // The query's rows say what is still missing. With tiny chunks, a copy between regions takes
+  // hundreds of round trips. So seconds in which chunks arrive do not count, up to `copying_max_`.
   Task<absl::Status> AwaitNoRow(std::string query) {
-    constexpr int kSecondsMax = 50;
-    for (int second = 0;; ++second) {
+    constexpr runtime::Duration kWaitMax = 50s;
+    runtime::Duration waited{};
+    runtime::Duration copying{};
+    while (true) {
+      const double received = SnapshotBytesReceived();
       CO_ASSIGN_OR_RETURN(const auto found, co_await client_.Run(query));
       if (found.front().rows.empty()) co_return absl::OkStatus();
-      if (second == kSecondsMax)
+      if (waited >= kWaitMax + std::min(copying, copying_max_))
         co_return absl::DataLossError("SH-PLACE: " + found.front().rows[0][0].value_or(""));
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1s));
+      waited += 1s;
+      if (SnapshotBytesReceived() > received) copying += 1s;
     }
   }
 
   simulated::Universe& universe_;
   runtime::Random random_ = universe_.random().Fork();
   workload::PatientClient client_;
+  const runtime::Duration copying_max_;
   std::vector<std::string> regions_;
   int nodes_each_ = 0;
 };
@@ -172,7 +188,9 @@ void RunRegions(simulated::Universe* universe) {
   SessionConnector connector(universe);
   checker::HistoryRecorder history = TimedRecorder(universe);
   runtime::Random& random = universe->random();
-  RegionPlacer placer(universe, &connector);
+  // A shard changes one member at a time, and each node may need a copy.
+  const runtime::Duration copying_max = cluster.nodes() * cluster.LongestCopy();
+  RegionPlacer placer(universe, &connector, copying_max);
   workload::SqlBankOptions options{.accounts = OneOf<int>(&random, {6, 20}),
                                    .clients = 2,
                                    .auditors = 1,
@@ -188,11 +206,15 @@ void RunRegions(simulated::Universe* universe) {
     cluster.Begin(std::move(step));
     cluster.DemandEnd(complaint);
   };
+  const auto meet_placements = [&](const char* complaint) {
+    cluster.Begin(placer.AwaitMet());
+    cluster.DemandEnd(complaint, copying_max);
+  };
   cluster.Open();
   run(placer.Create(), "the placements cannot be made although nothing has happened");
   run(bank.Open(), "the accounts cannot be made although nothing has happened");
   run(moves.Open(), "the cards cannot be made although nothing has happened");
-  run(placer.AwaitMet(), "the placements are not met although nothing has happened");
+  meet_placements("the placements are not met although nothing has happened");
   cluster.Begin(bank.Work(3600s));
   cluster.Begin(moves.Work());
   // Faults stall the clients, so most races between them happen before the first fault.
@@ -207,7 +229,7 @@ void RunRegions(simulated::Universe* universe) {
   bank.Stop();
   moves.Stop();
   cluster.DemandEnd("a client waits for an answer long after all has healed");
-  run(placer.AwaitMet(), "the placements are not met long after all has healed");
+  meet_placements("the placements are not met long after all has healed");
   cluster.Begin(bank.Close());
   run(moves.Close(), "what was written cannot be read");
   DemandNoLeftovers(universe);
