@@ -56,6 +56,7 @@ add_floor(
     tables/rebuilds.cc
     tables/renames.cc
     tables/row_work.cc
+    tables/same_definition.cc
     tables/sequences.cc
     tables/storage_hints.cc
     tables/triggers.cc

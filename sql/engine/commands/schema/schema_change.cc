@@ -31,6 +31,7 @@
 #include "sql/engine/commands/schema/large_object_heads.h"
 #include "sql/engine/commands/schema/schema_elements.h"
 #include "sql/engine/commands/schema/table_lock.h"
+#include "sql/engine/define/tables/same_definition.h"
 #include "sql/engine/exec/open_partitions.h"
 #include "sql/engine/expression/routine_function.h"
 #include "sql/engine/frame/identity.h"
@@ -280,8 +281,13 @@ const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Ind
   std::vector<const Table*> upwards = {table};
   while (!index->parent.empty()) {
     const Table* const parent = catalog.ParentOf(*upwards.back());
-    index = parent == nullptr ? nullptr : parent->FindIndex(index->parent);
-    if (index == nullptr) break;
+    const Index* const original = parent == nullptr ? nullptr : parent->FindIndex(index->parent);
+    // Earlier releases attached an index by its text alone, whatever functions it called.
+    if (original == nullptr ||
+        define::DifferInCalls(catalog, *parent, *original, *upwards.back(), *index)) {
+      break;
+    }
+    index = original;
     upwards.push_back(parent);
   }
   const Table* const origin = upwards.back();

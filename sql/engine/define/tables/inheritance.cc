@@ -16,6 +16,7 @@
 #include "sql/engine/define/names.h"
 #include "sql/engine/define/tables/inherited_parts.h"
 #include "sql/engine/define/tables/same_column_type.h"
+#include "sql/engine/define/tables/same_definition.h"
 #include "sql/engine/define/tables/sequences.h"
 
 namespace sql::define {

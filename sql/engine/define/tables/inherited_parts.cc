@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "runtime/base/status_macros.h"
-#include "sql/engine/catalog/objects/user_operator.h"
 #include "sql/engine/define/columns.h"
 #include "sql/engine/define/commands.h"
 #include "sql/engine/define/definitions.h"
@@ -18,6 +17,7 @@
 #include "sql/engine/define/tables/inheritance.h"
 #include "sql/engine/define/tables/partitions.h"
 #include "sql/engine/define/tables/same_column_type.h"
+#include "sql/engine/define/tables/same_definition.h"
 #include "sql/engine/define/tables/triggers.h"
 #include "sql/engine/expression/functions/objects/object_text.h"
 
@@ -107,7 +107,8 @@ bool AreEqualIndexes(const Editor& editor, const Table& parent, const Index& ori
          (!table.partitioning || index.across_partitions == original.across_partitions) &&
          index.interleave_depth == original.interleave_depth &&
          (&original != parent.FindPrimaryKey() || &index == table.FindPrimaryKey()) &&
-         ShapeOf(editor, parent, original) == ShapeOf(editor, table, index);
+         ShapeOf(editor, parent, original) == ShapeOf(editor, table, index) &&
+         !DifferInCalls(editor.catalog(), parent, original, table, index);
 }
 
 // Marks an index and its originals as valid or not, after a change in one of its partitions.
@@ -426,21 +427,6 @@ class TreeAlteration {
 };
 
 }  // namespace
-
-bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_one,
-                  const Table& other, const Definition& of_other) {
-  // A text does not show which casts and which implied operators it uses.
-  const auto calls = [&editor](const Definition& definition) {
-    std::vector<ObjectId> ids;
-    for (const Dependency& use : definition.uses) {
-      const auto* const own = ObjectAs<CallingObject>(editor.catalog().Find(use.object));
-      if (own != nullptr && !own->function.empty()) ids.push_back(use.object);
-    }
-    return ids;
-  };
-  if (of_one.resolved() && of_other.resolved() && calls(of_one) != calls(of_other)) return false;
-  return ExpressionText(editor, one, of_one) == ExpressionText(editor, other, of_other);
-}
 
 absl::Status CheckTypeInChild(const Column& original, const Table& table) {
   const Type& type = PartNamed(table.columns, original.name)->type;

@@ -20,8 +20,6 @@ absl::Status CheckFitsParent(const Editor& editor, const Table& parent, const Ta
 absl::Status CheckHasPartsOfParent(const Editor& editor, const Table& parent, const Table& table);
 // Fails unless the table's column of the same name has the type and collation of `original`.
 absl::Status CheckTypeInChild(const Column& original, const Table& table);
-bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_one,
-                  const Table& other, const Definition& of_other);
 
 // These give a new or newly attached partition what it lacks, and pass that on to the partitions
 // below it. An equal index or foreign key that it has becomes the copy.
