@@ -130,8 +130,10 @@ class RegionPlacer {
 
   double SnapshotBytesReceived() {
     double bytes = 0;
-    for (const auto& [id, world] : universe_.nodes())
+    for (const auto& [id, world] : universe_.nodes()) {
+      if (!world->running()) continue;
       bytes += world->metrics().GetCounter("isochron_paxos_snapshot_bytes_total", "", {}).value();
+    }
     return bytes;
   }
 
