@@ -40,9 +40,7 @@ namespace {
 // --- Positions ---
 
 Task<absl::StatusOr<Datum>> CurrentLsn(const Function*, Row, Frame* frame) {
-  CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
-  // Later commits must lie behind the position.
-  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, end));
+  CO_ASSIGN_OR_RETURN(const Timestamp end, co_await AwaitEndOfStream(frame));
   co_return LsnDatum(end);
 }
 
@@ -134,6 +132,8 @@ Task<absl::StatusOr<Datum>> DropNamedSlot(const Function*, Row arguments, Frame*
 Task<absl::StatusOr<Datum>> AdvanceSlot(const Function* self, Row arguments, Frame* frame) {
   CO_RETURN_IF_ERROR(co_await CheckMayReplicate(frame));
   CO_ASSIGN_OR_RETURN(const Timestamp target, LimitOf(arguments[1], *frame));
+  // CS-SLOT: later commits must lie above the new position.
+  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, target));
   CO_ASSIGN_OR_RETURN(Slot slot, co_await AcquireSlot(frame, arguments[0].text()));
   const Timestamp least = std::exchange(slot.confirmed, target);
   CO_RETURN_IF_ERROR(co_await ReleaseSlot(frame, slot));

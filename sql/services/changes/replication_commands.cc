@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/tasks/sleep.h"
-#include "sql/engine/frame/await_passed.h"
 #include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/run_statement.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
@@ -56,8 +55,7 @@ Task<absl::Status> IdentifySystem(Frame* frame, CommandWords words, ResultSink* 
   CO_ASSIGN_OR_RETURN(
       const std::string identifier,
       co_await SystemIdentifier(&database.gateway(), database.world().random().Next()));
-  CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
-  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, end));
+  CO_ASSIGN_OR_RETURN(const Timestamp end, co_await AwaitEndOfStream(frame));
   co_return co_await SendOneRow(
       {"systemid", "timeline", "xlogpos", "dbname"},
       {Datum(identifier), Datum(int64_t{1}), Datum(LsnText(end)), Datum(frame->database())}, sink);

@@ -18,6 +18,7 @@
 #include "sql/services/changes/slot_keeper.h"
 #include "sql/services/changes/standby_feed.h"
 #include "sql/services/changes/standby_keys.h"
+#include "txn/gateway/gateway_core.h"
 
 namespace sql::changes {
 
@@ -89,6 +90,9 @@ Task<absl::StatusOr<Timestamp>> CreateSlotAt(Frame* frame, std::string name, std
   } else {
     CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
   }
+  // CS-SLOT: a leader with a narrower clock could commit below a start that has not passed. The
+  // wait comes first, so that it leaves no slot if it fails.
+  CO_ASSIGN_OR_RETURN(const Timestamp passed, co_await AwaitEndOfStream(frame));
   LoopShared& database = frame->session().database;
   const SlotUsers users = co_await SlotUsers::Find(&database);
   Slot made{name, plugin, frame->session().scope.database(), temporary, {}};
@@ -96,15 +100,14 @@ Task<absl::StatusOr<Timestamp>> CreateSlotAt(Frame* frame, std::string name, std
   const SlotEdit create = [&](std::optional<Slot>* slot) -> absl::Status {
     users.ForgetIfGone(slot);
     if (*slot) return SlotError(sqlstate::kDuplicateObject, name, "already exists");
-    ASSIGN_OR_RETURN(made.confirmed, EndOfStream(*frame));
-    made.lease_end = made.confirmed + LeaseLengthOf(made);
-    made.confirmed = position.value_or(made.confirmed);
+    ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
+    made.lease_end = end + LeaseLengthOf(made);
+    // After a long wait for the row, the history at `passed` may be gone.
+    made.confirmed = position.value_or(std::max(passed, database.gateway().core().Passed()));
     *slot = made;
     return absl::OkStatus();
   };
   CO_RETURN_IF_ERROR(co_await EditSlot(&database.gateway(), name, create));
-  // CS-SLOT: a leader with a narrower clock could otherwise give a later commit a lower timestamp.
-  if (!position) CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, made.confirmed));
   co_return made.confirmed;
 }
 
@@ -128,6 +131,12 @@ absl::StatusOr<Timestamp> EndOfStream(const Frame& frame) {
   const Timestamp latest = truetime.Now().latest;
   RETURN_IF_ERROR(truetime.CheckSafe());
   return latest;
+}
+
+Task<absl::StatusOr<Timestamp>> AwaitEndOfStream(Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
+  CO_RETURN_IF_ERROR(co_await AwaitPassed(frame, end));
+  co_return end;
 }
 
 Task<absl::StatusOr<Timestamp>> CreateSlot(Frame* frame, std::string name, std::string plugin,

@@ -20,6 +20,8 @@ namespace sql::changes {
 runtime::Task<absl::Status> CheckMayReplicate(Frame* frame);
 // Returns a timestamp at or above that of each commit that was acknowledged.
 absl::StatusOr<runtime::Timestamp> EndOfStream(const Frame& frame);
+// Returns such a timestamp after it has passed, so that all later commits lie above it.
+runtime::Task<absl::StatusOr<runtime::Timestamp>> AwaitEndOfStream(Frame* frame);
 
 // Returns the slot's position. A snapshot at that timestamp has all that the stream lacks.
 runtime::Task<absl::StatusOr<runtime::Timestamp>> CreateSlot(Frame* frame, std::string name,
