@@ -32,7 +32,8 @@ Task<absl::StatusOr<vectors::PointSample>> SampleVectors(const RowJobContext* co
                                                          const Table* table, const Index* index,
                                                          txn::RangeReader::ReadPage read,
                                                          MemoryBudget* memory) {
-  const std::shared_ptr<const SessionFacts> session = context->session_for(*table, index);
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const SessionFacts> session,
+                      context->session_for(*table, index));
   CO_ASSIGN_OR_RETURN(IndexRows indexed,
                       IndexRows::Make(*context->after, *table, *index, session.get()));
   const TableRows stored(*context->after, *table);

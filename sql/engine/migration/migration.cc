@@ -279,7 +279,7 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
     if (table == nullptr || step->before->FindTable(work.table) == nullptr) continue;
     if (IsNewAndEmpty(*table)) continue;
     RowJobContext own = *context;
-    own.session = context->session_for(*table, nullptr);
+    CO_ASSIGN_OR_RETURN(own.session, context->session_for(*table, nullptr));
     CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job, MakeTableJob(work, own));
     if (job != nullptr) CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
     for (const ForeignKey& key : table->foreign_keys) {
@@ -308,7 +308,7 @@ Task<absl::Status> Migration::ComparePeers(PeerComparison comparison, const RowJ
   if (comparison.peers.empty() || IsNewAndEmpty(leaf)) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(CheckKeysAreCurrent(leaf, *comparison.own.index));
   RowJobContext own = *context;
-  own.session = context->session_for(leaf, comparison.own.index);
+  CO_ASSIGN_OR_RETURN(own.session, context->session_for(leaf, comparison.own.index));
   CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job,
                       MakePeerJob(comparison, own, &service_.gateway()));
   CO_ASSIGN_OR_RETURN(const bool online, co_await SuitsOnlineBuild(job.get(), online_rows));

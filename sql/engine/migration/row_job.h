@@ -44,7 +44,8 @@ struct RowJobContext {
   std::optional<TableId> source = {};
   // If set, it returns the session for the functions of a table's index. For a null index, it
   // returns the `session` for the other work on the table.
-  std::function<std::shared_ptr<const SessionFacts>(const Table&, const Index*)> session_for = {};
+  std::function<absl::StatusOr<std::shared_ptr<const SessionFacts>>(const Table&, const Index*)>
+      session_for = {};
 };
 
 class RowJob {

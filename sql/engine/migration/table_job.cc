@@ -208,8 +208,9 @@ absl::Status TableJob::BindIndexes(const RowWork& work) {
   for (const Index& index : table_.indexes) {
     if (!rewrite_ && std::ranges::count(work.fill, index.id) == 0) continue;
     RETURN_IF_ERROR(CheckKeysAreCurrent(table_, index));
-    std::shared_ptr<const SessionFacts> session =
-        context_.session_for ? context_.session_for(table_, &index) : context_.session;
+    ASSIGN_OR_RETURN(
+        std::shared_ptr<const SessionFacts> session,
+        context_.session_for ? context_.session_for(table_, &index) : context_.session);
     ASSIGN_OR_RETURN(IndexRows rows,
                      IndexRows::Make(*context_.after, table_, index, session.get()));
     outputs_.push_back(

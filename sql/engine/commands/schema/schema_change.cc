@@ -274,21 +274,32 @@ const Object& SourceOfCode(const SchemaStep& step, const Catalog& catalog, const
   return table;
 }
 
+absl::Status RefuseUnequalCopy(const Index& index, const Table& table, const Table& parent) {
+  return SqlError({.sqlstate = sqlstate::kInsufficientPrivilege,
+                   .message = absl::StrCat("index \"", index.name,
+                                           "\" calls other operators or casts than its original"),
+                   .hint = absl::StrCat("Create the original again, or give \"", table.name,
+                                        "\" and \"", parent.name, "\" the same owner.")});
+}
+
 // Returns the table whose owner runs an index's functions. That is the table on which the index was
 // created, which may be a parent. If the user does not own that table, it is the highest table
 // below it that the user owns, if there is one.
-const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Index* index) {
+absl::StatusOr<const Table*> SourceOfIndex(const Catalog& catalog, const Table* table,
+                                           const Index& index) {
   std::vector<const Table*> upwards = {table};
-  while (!index->parent.empty()) {
+  bool differs = false;
+  const Table* foreign = nullptr;  // A parent with another owner.
+  for (const Index* copy = &index; !copy->parent.empty();) {
     const Table* const parent = catalog.ParentOf(*upwards.back());
-    const Index* const original = parent == nullptr ? nullptr : parent->FindIndex(index->parent);
-    // Earlier releases attached an index by its text alone, whatever functions it called.
-    if (original == nullptr ||
-        define::DifferInCalls(catalog, *parent, *original, *upwards.back(), *index)) {
-      break;
-    }
-    index = original;
+    const Index* const original = parent == nullptr ? nullptr : parent->FindIndex(copy->parent);
+    if (original == nullptr) break;
+    differs |= define::DifferInCalls(catalog, *parent, *original, *upwards.back(), *copy);
+    if (parent->owner != table->owner) foreign = parent;
+    // Earlier releases attached an index by its text alone. Either owner may have chosen its code.
+    if (differs && foreign != nullptr) return RefuseUnequalCopy(index, *table, *foreign);
     upwards.push_back(parent);
+    copy = original;
   }
   const Table* const origin = upwards.back();
   const Rights rights(catalog);
@@ -304,22 +315,26 @@ const Table* SourceOfIndex(const Catalog& catalog, const Table* table, const Ind
 using OwnerFrames = std::map<std::string, std::shared_ptr<Frame>>;
 
 // The job outlives the statement's frame, so it gets one that depends only on the transaction.
-std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const SchemaStep* step,
-                                                    OwnerFrames* owners, const Table& table,
-                                                    const Index* index) {
+absl::StatusOr<std::shared_ptr<const SessionFacts>> FrameForRowWork(Frame* frame,
+                                                                    const SchemaStep* step,
+                                                                    OwnerFrames* owners,
+                                                                    const Table& table,
+                                                                    const Index* index) {
   auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   job_frame->UseCatalog(frame->stored_catalog());
   if (!frame->catalog().enforces_rights()) return job_frame;
-  const Object& source = index != nullptr ? *SourceOfIndex(frame->catalog(), &table, index)
-                                          : SourceOfCode(*step, frame->catalog(), table);
-  job_frame->ActAsOwnerOf(source);
+  const Object* source = &SourceOfCode(*step, frame->catalog(), table);
+  if (index != nullptr) {
+    ASSIGN_OR_RETURN(source, SourceOfIndex(frame->catalog(), &table, *index));
+  }
+  job_frame->ActAsOwnerOf(*source);
   // As in PostgreSQL, the user's own defaults and conversions may work with the session.
   const bool builds_index = std::ranges::any_of(step->edit.row_work, [](const RowWork& work) {
     return !work.fill.empty() || work.keeps_values;
   });
   if (!builds_index && !frame->is_restricted() && job_frame->user() == frame->user())
     return job_frame;
-  job_frame->RestrictToOwnerOf(source);
+  job_frame->RestrictToOwnerOf(*source);
   return owners->try_emplace(job_frame->user(), job_frame).first->second;
 }
 
