@@ -18,14 +18,23 @@ TABLE = "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE) WITH (split_at = '(1
 ROWS = "INSERT INTO t SELECT n, 'v' || n FROM generate_series(1, 3000) n"
 
 
-def readiness(node):
+def fetch(node, path):
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        page = direct.open(f"http://{node.host}:{node.ports[2]}/readyz", timeout=LIMIT)
+        page = direct.open(f"http://{node.host}:{node.ports[2]}{path}", timeout=LIMIT)
     except urllib.error.HTTPError as error:
         page = error
     with page:
         return page.status, page.read().decode()
+
+
+def readiness(node):
+    return fetch(node, "/readyz")
+
+
+def log_cuts(node):
+    counts = re.findall(r"(?m)^isochron_paxos_log_cuts_total\S* (\S+)", fetch(node, "/metrics")[1])
+    return sum(map(float, counts))
 
 
 def lose_disk(node):
@@ -110,6 +119,25 @@ class LostDisks(unittest.TestCase):
         expect_shards(a.sql, 2, "u")
         a.sql("INSERT INTO u SELECT id FROM t WHERE id < 9")
         self.assertEqual(["6"], b.sql("SELECT count(*) FROM u"))
+
+    def test_the_report_warns_if_a_log_no_longer_reaches_back(self):
+        a = self.nodes[0]
+        warning = "partial transactions may go unnoticed"
+        a.start("--shards", "2")
+        a.sql("CREATE TABLE t (id int PRIMARY KEY, v text) WITH (split_at = '(1)')")
+        a.sql("INSERT INTO t SELECT generate_series(0, 1000)")
+        expect_shards(a.sql, 2, "t")
+        a.stop()
+        self.assertNotIn(warning, self.recover(0, "--from", a.data))
+
+        def fill_one_log():
+            a.sql("UPDATE t SET v = repeat(md5(random()::text), 64) WHERE id > 0")
+            return log_cuts(a) > 0
+
+        a.start()
+        until("a log to be truncated", fill_one_log)
+        a.stop()
+        self.assertIn(warning, self.recover(0, "--from", a.data))
 
     def test_survivors_are_combined_and_lost_rows_are_named(self):
         a, b, _ = self.nodes
