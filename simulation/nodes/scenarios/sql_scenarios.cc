@@ -287,6 +287,15 @@ void RunSqlReplaceScenario(Universe* universe) {
   universe->Note(bank.figures().transfers);
 }
 
+// SH-RECOVER notices a partial transaction only while a surviving log has it. So no log may lose
+// its entries sooner than that of a node with the default options.
+void KeepLogs(paxos::HostOptions* host) {
+  const paxos::HostOptions usual;
+  host->log_idle_after = usual.log_idle_after;
+  host->log_idle_bytes = usual.log_idle_bytes;
+  host->store.files.erase_period = usual.store.files.erase_period;
+}
+
 void RunSqlRecoverScenario(Universe* universe) {
   ServerCluster cluster(universe, ServerCluster::Master::kUsual,
                         ServerCluster::Copies::kEverywhere);
@@ -298,6 +307,8 @@ void RunSqlRecoverScenario(Universe* universe) {
   // `newcomer` audits like `bank`, but does not expect the acknowledged transfers.
   workload::SqlBank newcomer(random.Fork(), &connector, options);
   bool stopped = false;
+  const bool lags = random.Chance(0.8);
+  if (lags) KeepLogs(&cluster.node_options().host);
   cluster.Open();
   cluster.Begin(bank.Open());
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
@@ -305,7 +316,6 @@ void RunSqlRecoverScenario(Universe* universe) {
   cluster.Begin(bank.Work(3600s));
   if (random.Chance(0.5)) cluster.Begin(SplitAndMerge(random.Fork(), &connector, &stopped));
   cluster.Chaos(AllOf({NetworkHarms(universe), LeadHarms(universe)}), kCalm);
-  const bool lags = random.Chance(0.8);
   if (lags) universe->Clog(runtime::NodeId(2), runtime::NodeId(1), kCalm);
   universe->RunFor(random.Uniform(Duration(0), Duration(1s)));
   bank.Stop();
