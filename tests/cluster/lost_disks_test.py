@@ -132,9 +132,11 @@ class LostDisks(unittest.TestCase):
 
         def fill_one_log():
             a.sql("UPDATE t SET v = repeat(md5(random()::text), 64) WHERE id > 0")
-            return log_cuts(a) > 0
+            # The first truncation may remove only the entries from before the restart.
+            return log_cuts(a) > 1
 
         a.start()
+        a.sql("SELECT count(*) FROM t")  # The idle shard's last entry is that of its election.
         until("a log to be truncated", fill_one_log)
         a.stop()
         self.assertIn(warning, self.recover(0, "--from", a.data))
