@@ -155,8 +155,10 @@ bool Stager::WouldWaitInVain(const GroupPtr& group, const Key& from) const {
     return heard < heard_since && !participant_.IsOpen(id) && !participant_.HasEndedRecently(id) &&
            !draining_.contains(id) && blocks(id);
   };
-  return std::ranges::any_of(outlasted_, blocks) ||
-         std::ranges::any_of(seen_open_, blocks_in_silence);
+  if (std::ranges::none_of(seen_open_, blocks_in_silence))
+    return std::ranges::any_of(outlasted_, blocks);
+  context_.world.experiments().Probe("txn.split_meets_silent_parts");
+  return true;
 }
 
 bool Stager::HoldsBack(const GroupPtr& group, const TransactionId& id, const Key& end) const {

@@ -15,6 +15,7 @@
 // has ordered it (SH-MASTER). In each snapshot, the balances are those of the ledger. In the end
 // the ledger has each acknowledged transfer, and the index fits its table.
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -245,6 +246,20 @@ Task<void> ChargeBusyLeaders(simulated::Universe* universe, double share) {
   co_return;
 }
 
+// A crashed gateway's parts block a split until a leader drops them (TX-STAGE). So a run in which a
+// split has met such parts gets that time too.
+void DemandCut(simulated::Universe* universe, ServerCluster* cluster,
+               const std::function<bool()>& is_cut) {
+  constexpr runtime::Duration kCutMax = 120s;
+  constexpr char kComplaint[] = "SH-CUT: the master does not split a busy shard into sets";
+  const auto is_cut_or_blocked = [&] {
+    return is_cut() || universe->probes().contains("txn.split_meets_silent_parts");
+  };
+  cluster->Demand(is_cut_or_blocked, kCutMax, kComplaint);
+  const runtime::Duration kept = cluster->node_options().shards.participant.parts_kept_for();
+  cluster->Demand(is_cut, kCutMax + cluster->nodes() * kept, kComplaint);
+}
+
 void RunSqlTenants(simulated::Universe* universe) {
   runtime::Random& random = universe->random();
   ServerCluster cluster(universe);
@@ -276,12 +291,11 @@ void RunSqlTenants(simulated::Universe* universe) {
   const auto has_begun = [&] {
     return strikes_early ? universe->probes().contains("txn.wait.split_entry") : bank.saw_cut();
   };
-  cluster.Demand(has_begun, 120s, "SH-CUT: the master does not split a busy shard into sets");
+  DemandCut(universe, &cluster, has_begun);
   cluster.Chaos(harms, 12s);
   steering.Stop();
   cluster.Settle();
-  cluster.Demand([&bank] { return bank.saw_cut(); }, 120s,
-                 "SH-CUT: the master does not split a busy shard into sets");
+  DemandCut(universe, &cluster, [&bank] { return bank.saw_cut(); });
   // A new master knows no trial, so not every such run has an undoing.
   if (stays_busy) universe->RunUntil([&bank] { return bank.saw_undoing(); }, 25s);
   bank.Stop();
