@@ -62,6 +62,8 @@ class TransactionWorkload {
   virtual runtime::Task<absl::Status> ReadAll(WorkloadClient* client) = 0;
   // Returns true if the clients lock whole ranges, and so block each other.
   virtual bool locks_ranges() const { return false; }
+  // The total length of the long pauses that clients have begun while they held locks.
+  virtual runtime::Duration long_pauses() const { return {}; }
   virtual absl::Status Judge() { return journal_->Judge(); }
 
   TransactionJournal& journal() { return *journal_; }

@@ -252,7 +252,10 @@ bool TransactionCluster::OnEveryNode(const std::function<Task<void>(TransactionN
   const auto all = static_cast<int>(programs.size());
   int ended = 0;
   for (TransactionNode* const program : programs) program->Spawn(CountUp(task(program), &ended));
-  return universe_.RunUntil([&] { return ended == all; }, limit);
+  const auto have_ended = [&] { return ended == all; };
+  const Duration paused = truth_.workload->long_pauses();
+  return universe_.RunUntil(have_ended, limit) ||
+         universe_.RunUntil(have_ended, truth_.workload->long_pauses() - paused);
 }
 
 void TransactionCluster::Open() {

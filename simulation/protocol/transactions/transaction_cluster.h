@@ -98,7 +98,8 @@ class TransactionCluster {
   void DemandCover();
   bool AllIdle() const;
   std::string PendingWork() const;
-  // Runs `task` on every node. Returns whether all finished within `limit`.
+  // Runs `task` on every node. Returns whether all finished within `limit`, plus the long pauses
+  // that clients made under their locks during that limit.
   bool OnEveryNode(const std::function<runtime::Task<void>(TransactionNode*)>& task,
                    runtime::Duration limit);
   runtime::Task<void> ProveAlive(TransactionNode* node);

@@ -132,7 +132,9 @@ Task<absl::Status> RewriteWorkload::Rewrite(WorkloadClient* client, txn::Transac
   CO_RETURN_IF_ERROR(WriteRows(transaction, edition + 1, random.Uniform(0, rows_ / 4)));
   transaction->RollBackTo(savepoint);
   // A long pause lets another writer commit if a leader fails meanwhile (TX-RECLAIM).
-  const std::chrono::milliseconds pause(random.Chance(0.15) ? 6000 : random.Uniform(0, 300));
+  const bool is_long = random.Chance(0.15);
+  const std::chrono::milliseconds pause(is_long ? 6000 : random.Uniform(0, 300));
+  if (is_long) long_pauses_ += pause;
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
   if (random.Chance(0.2)) {
     CO_ASSIGN_OR_RETURN(auto own, co_await ReadTable(transaction, txn::LockMode::kShared));

@@ -25,6 +25,7 @@ class RewriteWorkload final : public TransactionWorkload {
   runtime::Task<void> Act(WorkloadClient* client) override;
   runtime::Task<absl::Status> ReadAll(WorkloadClient* client) override;
   bool locks_ranges() const override { return true; }
+  runtime::Duration long_pauses() const override { return long_pauses_; }
   absl::Status Judge() override;
 
  private:
@@ -42,6 +43,7 @@ class RewriteWorkload final : public TransactionWorkload {
   const int64_t rows_;
   std::vector<Key> keys_;  // The key of each row.
   int64_t rows_handled_ = 0;
+  runtime::Duration long_pauses_{};
   std::map<int64_t, int64_t> based_on_;    // For each edition, the one that its writer read.
   std::map<int64_t, int64_t> successors_;  // The same reversed, for committed editions.
   std::set<int64_t> aborted_;
