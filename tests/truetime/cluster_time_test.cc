@@ -78,6 +78,17 @@ TEST_F(TimeMasters, AColdStartNeedsAMajorityAndWaitsOnlyForANearCeiling) {
   EXPECT_EQ(clock.At(now), Timestamp() + 3600s);
 }
 
+TEST_F(TimeMasters, AColdStartDuringAChangeLastsAlthoughTheSetsDisagreeOnUtc) {
+  masters.from = SetOf({1});
+  now = now + rules.silence;
+  Hear(1, std::nullopt, 0s, 200s);
+  Hear(2, std::nullopt, 0s, 100s);
+  Hear(3, std::nullopt, 0s, 100s);
+  ASSERT_EQ(Tick(), ServiceClock::Did::kStartedCold);
+  EXPECT_EQ(Tick(), ServiceClock::Did::kNothing);
+  EXPECT_EQ(clock.At(now), Timestamp() + 200s);
+}
+
 TEST_F(TimeMasters, AClockSlewsTowardsTheMedianSystemClockOrChronyd) {
   now = now + rules.silence;
   Hear(2, 100s, 0s, 102s);

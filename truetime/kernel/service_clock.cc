@@ -19,6 +19,11 @@ Timestamp UtcOf(const MasterReplies::Survey& survey) {
   return times[(times.size() - 1) / 2];
 }
 
+// During a change, the clocks follow the old masters, unless chronyd has their place.
+const MasterSet& Followed(const Masters& masters) {
+  return masters.from.empty() ? masters.to : masters.from;
+}
+
 }  // namespace
 
 std::optional<Timestamp> ServiceClock::At(BaseTime now) const {
@@ -41,9 +46,7 @@ void ServiceClock::Expect(Timestamp time, BaseTime now) {
 ServiceClock::Did ServiceClock::Tick(const Masters& masters, const MasterReplies& replies,
                                      std::optional<Interval> utc, BaseTime now) {
   if (value_) {
-    if (Steer(masters.from.empty() ? masters.to : masters.from, replies, utc, now)) {
-      return Did::kNothing;
-    }
+    if (Steer(Followed(masters), replies, utc, now)) return Did::kNothing;
     FallSilent(now);
     return Did::kFellSilent;
   }
@@ -62,8 +65,9 @@ std::optional<Timestamp> ServiceClock::ColdStart(const Masters& masters,
     if (!set->empty() && replies.Of(*set, now).ceilings.size() < MajorityOf(*set)) return {};
   }
   const MasterReplies::Survey survey = replies.Of(masters.all(), now);
-  // The best guess is a clock that still runs, and otherwise UTC.
-  const Timestamp utc = UtcOf(survey);
+  // The best guess is a clock that still runs, and otherwise UTC. That must be the UTC to which the
+  // clock will steer, or it could be set anew after each start.
+  const Timestamp utc = UtcOf(replies.Of(Followed(masters), now));
   Timestamp start = survey.upper.empty() ? utc : survey.upper.back();
   if (utc - start > rules_.behind_utc_max) start = utc;
   if (expected_) start = std::max(start, expected_->Below(now, rules_.drift));
