@@ -79,12 +79,16 @@ Task<void> MasterChanger::Run() {
     const MasterSet leaders =
         source_.masters().only_utc() ? NodesOfMembers(base_.members()) : source_.masters().all();
     absl::Status stepped;
-    if (co_await IsFirstToAnswer(leaders)) {
+    const bool acts = co_await IsFirstToAnswer(leaders);
+    if (acts) {
       stepped = co_await Step();
     } else {
       silent_since_.clear();
+      knows_row_ = false;
     }
     if (!scope_.cancel_scope().cancelled()) source_.SetObstacle(std::string(stepped.message()));
+    // A step of version 0 only reads. If that fails, the next round tries again.
+    if (acts && !knows_row_) (co_await CommitAndAdopt({})).IgnoreError();
   }
 }
 
@@ -198,11 +202,18 @@ absl::StatusOr<MasterSet> MasterChanger::Choose(const TimeMembers& members,
   return WaitsFor(missing, "answer");
 }
 
-Task<absl::Status> MasterChanger::Commit(MastersStep step) {
+Task<absl::Status> MasterChanger::CommitAndAdopt(MastersStep step) {
+  knows_row_ = false;  // A step that fails may have committed.
   CO_ASSIGN_OR_RETURN(const Masters newest,
                       co_await runtime::WithTimeout(kStepTimeout, base_.commit(std::move(step))));
-  world_.experiments().Probe("cluster.masters_stepped");
+  knows_row_ = true;
   source_.Adopt(newest);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> MasterChanger::Commit(MastersStep step) {
+  CO_RETURN_IF_ERROR(co_await CommitAndAdopt(std::move(step)));
+  world_.experiments().Probe("cluster.masters_stepped");
   // The questions spread the news.
   co_await AskAll(NodesOfMembers(base_.members()));
   co_return absl::OkStatus();

@@ -6,6 +6,8 @@
 //              of the second step also brings the new set past all earlier timestamps.
 // Removed:     a removed node may still run on chronyd, and cannot be asked. So the first step away
 //              from chronyd fences those nodes, and is repeated if another is removed (TT-FENCE).
+// Doubt:       a step may commit without its node learning of it. So a node reads the newest
+//              masters when it begins to act, and after a step has failed.
 // Place:       one per node, on loop 0. Only the first master that answers acts, but it is safe if
 //              several do.
 #ifndef CLUSTER_TIME_MASTER_CHANGER_H_
@@ -73,11 +75,13 @@ class MasterChanger {
   absl::StatusOr<truetime::MasterSet> Wanted(const TimeMembers& members, const Reports& reports);
   absl::StatusOr<truetime::MasterSet> Choose(const TimeMembers& members, const Reports& reports);
   runtime::Task<absl::Status> Commit(MastersStep step);
+  runtime::Task<absl::Status> CommitAndAdopt(MastersStep step);
 
   runtime::World& world_;
   ClusterSource& source_;
   const MasterChangerBase base_;
   std::map<runtime::NodeId, runtime::MonotonicTime> silent_since_;  // It lists only masters.
+  bool knows_row_ = false;  // Its last commit has succeeded, and it has acted since.
   runtime::TaskScope scope_;
 };
 
