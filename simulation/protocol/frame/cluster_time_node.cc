@@ -75,6 +75,7 @@ ClusterTimeNode::ClusterTimeNode(simulated::NodeWorld* world, TimeCluster* clust
     : world_(*world),
       cluster_(*cluster),
       truetime_(world, MakeClusterSource(world, cluster), cluster::ClusterSource::ForTrueTime({})),
+      exchange_(world, {}),
       changer_(world, &source(),
                {.members = [cluster] { return cluster->members; },
                 .removed = [cluster] { return cluster->Removed(); },
@@ -83,6 +84,7 @@ ClusterTimeNode::ClusterTimeNode(simulated::NodeWorld* world, TimeCluster* clust
   world_.network().SetClockStamper(&truetime_);
   source().Start(&truetime_);
   truetime_.Start();
+  exchange_.Start();
   changer_.Start();
   scope_.Spawn(CommitNowAndThen());
 }
@@ -98,6 +100,7 @@ Task<void> ClusterTimeNode::CommitNowAndThen() {
     std::vector<runtime::NodeId> nodes;
     for (const auto& [node, member] : cluster_.members) nodes.push_back(node);
     truetime_.SetClusterNodes(nodes.size());
+    exchange_.SetPeers(nodes);
     source().SetNodes(std::move(nodes));
     const Timestamp commit = truetime_.Now().latest;
     if (cluster_.is_idle || !truetime_.TimeSafe() || cluster_.IsFenced(world_.node())) continue;

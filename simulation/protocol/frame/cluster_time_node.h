@@ -13,6 +13,7 @@
 #include "cluster/time/master_changer.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/simulated/universe.h"
+#include "truetime/clock_exchange.h"
 #include "truetime/truetime.h"
 
 namespace simulation {
@@ -62,6 +63,7 @@ class ClusterTimeNode final : public simulated::NodeProgram {
   simulated::NodeWorld& world_;
   TimeCluster& cluster_;
   truetime::TrueTime truetime_;
+  truetime::ClockExchange exchange_;
   cluster::MasterChanger changer_;
   runtime::TaskScope scope_;
 };
