@@ -1,11 +1,13 @@
 #include "txn/gateway/read_write/read_write.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/base/check.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "txn/calls/program_page.h"
 #include "txn/gateway/snapshots/snapshot_reads.h"
 #include "txn/gateway/writes/sorted_rows.h"
@@ -142,6 +144,12 @@ Task<bool> ReadWrite::Reopen() {
   if (failure != Committer::Failure::kRefused || !MayChangeId() || !absl::IsAborted(aborted) ||
       !state_.writes.staged().empty() || ExplainsConflict(aborted.message()) ||
       !locker_.keeper().CanReclaim() || ++state_.reopenings > kReopeningsMax) {
+    co_return false;
+  }
+  // After a split, the child's timestamps can be a guard's length ahead of the clock. Guards within
+  // a short lease do not reach that far, so the last try waits for that time.
+  constexpr runtime::Duration kLastPause = std::chrono::seconds(1);
+  if (state_.reopenings == kReopeningsMax && !(co_await runtime::SleepFor(kLastPause)).ok()) {
     co_return false;
   }
   absl::Status refused;
