@@ -128,12 +128,28 @@ bool FillDisks(Trio* trio) {
   return false;
 }
 
+// Returns 0 if the node has released its work reserve. Nodes do not all do that at the same time.
+uint64_t HeldReserve(Trio* trio, uint32_t node) { return trio->BytesInFiles(node, "work.spare"); }
+
+bool MajorityHoldsReserve(Trio* trio) {
+  int holders = 0;
+  for (uint32_t node = 1; node <= 3; ++node) holders += HeldReserve(trio, node) > 0 ? 1 : 0;
+  return holders >= 2;
+}
+
+// In the simulator, only further writes make LevelDB compact. A full disk takes these.
+void WriteForASecond(Trio* trio) {
+  trio->Sql("COMMENT ON TABLE small IS '" + std::string(20'000, 'x') + "'");
+  trio->universe().RunFor(1s);
+}
+
 // PX-DISK-FULL: full disks still take DROP and its kin, and then have room again.
 std::string WalkFullDisks(uint64_t seed) {
   Trio trio(seed, UseSmallDisk);
   if (!FillDisks(&trio)) return "the disks never stay full";
   const uint64_t full = trio.BytesInFiles(1, ".ldb");
-  if (FreeOn(trio.disk(1)) < 2 * kLeastReserve) return "rows have used the reserve";
+  if (FreeOn(trio.disk(1)) + HeldReserve(&trio, 1) < 2 * kLeastReserve)
+    return "rows have used the reserve";
   trio.Restart(2 + seed % 2);
   for (const char* text : {"DELETE FROM small", "TRUNCATE small RESTART IDENTITY",
                            "DO $$ BEGIN PERFORM pg_drop_replication_slot('s'); END $$",
@@ -145,25 +161,24 @@ std::string WalkFullDisks(uint64_t seed) {
   // The retention still keeps the rows.
   trio.universe().RunFor(10s);
   constexpr char kInsert[] = "INSERT INTO small VALUES (2)";
-  if (!SaysDiskFull(trio.Sql(kInsert))) return "rows have used the reserve";
+  if (!MajorityHoldsReserve(&trio) && !SaysDiskFull(trio.Sql(kInsert)))
+    return "rows have used the reserve";
   EXPECT_EQ(trio.Sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'"), "");
   for (int seconds = 0; !trio.Sql(kInsert).empty(); ++seconds) {
     if (seconds == 120) return "writes never resume";
-    trio.universe().RunFor(1s);
+    WriteForASecond(&trio);
   }
   for (uint32_t node = 1; node <= 3; ++node) {
-    // LevelDB compacts only after further writes, so these go on.
     for (int seconds = 0; trio.BytesInFiles(node, ".ldb") > full / 2; ++seconds) {
       if (seconds == 120) return "the rows keep their space";
-      trio.Sql("COMMENT ON TABLE small IS '" + std::string(20'000, 'x') + "'");
-      trio.universe().RunFor(1s);
+      WriteForASecond(&trio);
     }
     EXPECT_EQ(trio.Sql("SELECT n::text FROM small", node), "2");
   }
   return std::string(trio.universe().violation().message());
 }
 
-TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(1, WalkFullDisks); }
+TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(5, WalkFullDisks); }
 
 // Stores some rows. Another program then leaves `left` bytes on each disk, the reserve included.
 void CrowdDisks(Trio* trio, uint64_t left) {
