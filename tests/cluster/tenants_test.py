@@ -66,9 +66,9 @@ class OneNode(unittest.TestCase):
         return ""
 
     def do(self, session, text):
-        rows = ask(session, text)
-        self.assertIsInstance(rows, list, text)
-        return rows
+        with session.cursor() as cursor:
+            cursor.execute(text)
+            return cursor.fetchall() if cursor.description else []
 
     def test_a_database_limits_the_connections_of_all_but_superusers(self):
         self.start("--database-names", "alias")
