@@ -35,7 +35,10 @@ namespace {
 constexpr runtime::Duration kLeaderMax = std::chrono::seconds(10);
 constexpr runtime::Duration kLookAgain = std::chrono::milliseconds(100);
 // How long to wait for a change of the shard that explains a refused order.
-constexpr runtime::Duration kChangeMax = std::chrono::seconds(3);
+constexpr runtime::Duration kChangeMax = std::chrono::seconds(1);
+// How often an order may be refused: in all, and while its shard stays as it is.
+constexpr int kRefusalsMax = 30;
+constexpr int kSameRefusalsMax = 3;
 constexpr runtime::Duration kHoldMax = std::chrono::seconds(2);
 // The minimum must exceed the few seconds that a restart takes.
 constexpr runtime::Duration kReplaceAfterMin = std::chrono::seconds(10);
@@ -56,6 +59,11 @@ absl::Status ToSql(const absl::Status& status) {
 // Whether to retry: the shard has no leader yet and the deadline has not passed.
 bool MayChange(const absl::Status& found, runtime::MonotonicTime end) {
   return absl::IsUnavailable(found) && runtime::Executor::Current().Now() < end;
+}
+
+// Whether the shard has refused an order. After another error, the order may still take effect.
+bool HadNoEffect(const absl::Status& done) {
+  return absl::IsFailedPrecondition(done) || absl::IsAborted(done);
 }
 
 absl::StatusOr<uint32_t> ReadNumber(const std::string& text, const char* what) {
@@ -144,14 +152,24 @@ Task<absl::Status> ShardFunctions::Check(Checker checker) {
   }
 }
 
+Task<absl::StatusOr<bool>> ShardFunctions::PlanAgain(Planned* planned) {
+  const runtime::MonotonicTime end = runtime::Now() + kChangeMax;
+  while (runtime::Now() < end) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
+    CO_ASSIGN_OR_RETURN(Planned next, co_await Plan(planned->planner));
+    if (next.order == planned->order && next.leader == planned->leader) continue;
+    *planned = std::move(next);
+    co_return true;
+  }
+  co_return false;
+}
+
 Task<absl::StatusOr<shardmaster::Order>> ShardFunctions::Give(Planned planned) {
   absl::Status done = co_await master_.Give(planned.order, planned.leader);
-  const runtime::MonotonicTime end = runtime::Now() + kChangeMax;
-  while (absl::IsFailedPrecondition(done) && runtime::Now() < end) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
-    CO_ASSIGN_OR_RETURN(Planned next, co_await Plan(planned.planner));
-    if (next.order == planned.order && next.leader == planned.leader) continue;
-    planned = std::move(next);
+  for (int refusals = 1, same = 1; HadNoEffect(done) && refusals < kRefusalsMax; ++refusals) {
+    CO_ASSIGN_OR_RETURN(const bool changed, co_await PlanAgain(&planned));
+    same = changed ? 1 : same + 1;
+    if (same > kSameRefusalsMax) break;
     done = co_await master_.Give(planned.order, planned.leader);
   }
   if (done.ok()) co_return planned.order;
@@ -179,7 +197,10 @@ Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
   CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/true));
   const absl::StatusOr<Order> done = co_await Give(planned);
   if (!done.ok()) {
-    (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
+    // The pin stays if the boundary may be there, as when another session has asked for it too.
+    const Picture after = co_await master_.TakePicture();
+    if (shardmaster::SplitAt(after, key).ok())
+      (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
     co_return done.status();
   }
   co_return Arguments{absl::StrCat("shard ", done->group.value(), " ends there now")};
@@ -213,7 +234,12 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
       }));
   // The hand-over does not need the first shard, and may be what that shard needs.
   (co_await runtime::WithTimeout(kHoldMax, master_.Hold(group))).IgnoreError();
-  CO_RETURN_IF_ERROR((co_await Give(planned)).status());
+  if (const absl::Status done = (co_await Give(planned)).status(); !done.ok()) {
+    // The master or another session may have asked for the same hand-over.
+    const Picture after = co_await master_.TakePicture();
+    const auto shard = std::ranges::find(after.shards, group, &Picture::Shard::group);
+    if (shard == after.shards.end() || shard->leader != node) co_return done;
+  }
   co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
 }
 

@@ -59,8 +59,12 @@ class ShardFunctions {
   runtime::Task<absl::Status> Check(Checker checker);
   // Checks that the shard exists, with or without a leader. Call it after taking a picture.
   absl::Status CheckKnown(storage::GroupId group) const;
-  // Sends the order to the shard's leader. If the shard or its leader has changed since the plan,
-  // the order is refused (SH-FENCE), and this plans it again. Returns the order that was done.
+  // Waits briefly for a picture that gives another order or leader, and takes those. Returns false
+  // if there is none.
+  runtime::Task<absl::StatusOr<bool>> PlanAgain(Planned* planned);
+  // Sends the order to the shard's leader. A shard that has changed since the plan refuses it
+  // (SH-FENCE), and so does one that is changing. This then plans the order again, and resends it.
+  // Returns the order that was done.
   runtime::Task<absl::StatusOr<Order>> Give(Planned planned);
   // Adds or removes a pinned boundary, which prevents automatic merges at `key`.
   runtime::Task<absl::Status> SetCut(storage::Key key, bool wanted);

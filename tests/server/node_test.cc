@@ -316,6 +316,50 @@ TEST(ShardMasterTest, AnOrderByHandSurvivesAChangeOfItsShard) {
   EXPECT_THAT(at_two_keys("merge_at"), ElementsAre(merged, merged));
 }
 
+TEST(ShardMasterTest, AnOrderByHandWaitsForAChangeThatIsUnderWay) {
+  Universe universe(24);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
+  RunSql(&universe, NodeId(1), "CREATE TABLE t (id int PRIMARY KEY)");
+  const auto at = [](const char* function, int key) {
+    return absl::StrCat("SELECT isochron.", function, "('t', '", key, "')");
+  };
+  // Each round takes the boundaries of the last one away, and makes its own between them.
+  constexpr int kKeys = 6;
+  for (int round = 0; round < 8; ++round) {
+    std::vector<std::string> orders;
+    for (int key = 1; key <= kKeys; ++key) {
+      orders.push_back(at("split_at", 100 * key + round));
+      if (round > 0) orders.push_back(at("merge_at", 100 * key + round - 1));
+    }
+    const std::vector<std::string> answers = RunSqlAtOnce(&universe, NodeId(1), orders);
+    EXPECT_EQ(answers.size(), orders.size());
+    EXPECT_THAT(answers, testing::Each(testing::ContainsRegex("ends there now|has the rows of")));
+  }
+}
+
+TEST(ShardMasterTest, ASplitPointStaysIfTwoSessionsAskForIt) {
+  Universe universe(25);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
+  RunSql(&universe, NodeId(1), "CREATE TABLE t (id int PRIMARY KEY)");
+  const std::string split = "SELECT isochron.split_at('t', '5')";
+  EXPECT_THAT(RunSqlAtOnce(&universe, NodeId(1), {split, split}),
+              ElementsAre(testing::HasSubstr("ends there now"),
+                          testing::HasSubstr("begins at this key already")));
+  ExpectShardsAfter(&universe, "INSERT INTO t VALUES (1)", kShards + 1);
+}
+
+TEST(ShardMasterTest, TwoSessionsMayAskForTheSameHandOver) {
+  Universe universe(26);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
+  const std::string hand_over =
+      "SELECT isochron.transfer_leader(2, leader % 3 + 1) FROM isochron.shards WHERE shard = 2";
+  const auto done = testing::EndsWith("leads shard 2");
+  EXPECT_THAT(RunSqlAtOnce(&universe, NodeId(1), {hand_over, hand_over}), ElementsAre(done, done));
+}
+
 TEST(ShardMasterTest, DedicatedShardsAreRemovedWithTheirTable) {
   Universe universe(22);
   Grow(&universe, 4);

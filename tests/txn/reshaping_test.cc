@@ -4,6 +4,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
+#include <optional>
+
+#include "tests/txn/protocol_fixture.h"
+#include "txn/leader/shard.h"
+
 namespace txn {
 namespace {
 
@@ -82,6 +88,22 @@ TEST(ReshapingTest, InvalidMergesAreRefusedWithAReason) {
   EXPECT_TRUE(CheckMerge({GroupId(7), left, three}, {GroupId(9), far, three}, {4, GroupId(9), 2},
                          /*range_sets=*/true)
                   .ok());
+}
+
+// SH-FENCE: the sender learns that its order had no effect, so it may plan it again.
+TEST_F(Protocol, ASplitDuringAnotherIsRefusedAsOutdated) {
+  const int leader = cluster.AwaitLeader(1);
+  ShardServer& shards = cluster.program(leader)->shards();
+  const auto first = std::make_shared<std::optional<absl::Status>>();
+  cluster.Begin(leader, KeepResult(shards.Split(GroupId(1), {1, "g", GroupId(100)}), first));
+  const Participant& parent = shards.FindShard(GroupId(1))->participant();
+  ASSERT_TRUE(cluster.RunUntil([&] { return parent.closed().has_value(); }));
+  EXPECT_EQ(cluster.Await(leader, shards.Split(GroupId(1), {1, "c", GroupId(101)})),
+            absl::FailedPreconditionError("shard 1 is being split at another key"));
+  ASSERT_TRUE(cluster.RunUntil([&] { return first->has_value(); }));
+  EXPECT_EQ(*first, absl::OkStatus());
+  EXPECT_EQ(cluster.Await(leader, shards.Split(GroupId(1), {2, "c", GroupId(102)})),
+            absl::OkStatus());
 }
 
 }  // namespace

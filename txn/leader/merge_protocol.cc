@@ -138,7 +138,7 @@ Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, Transaction
   const paxos::Configuration& members = group->replica().configuration();
   if (MemberNodes(members) != std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end()) ||
       MemberRoles(members) != std::vector<uint32_t>(offer.roles().begin(), offer.roles().end())) {
-    co_return absl::UnavailableError(
+    co_return absl::AbortedError(
         "a replica of one of the shards is behind, unreachable or has moved");
   }
   CO_ASSIGN_OR_RETURN(KeySet keys, wire::Decode(offer.keys()));

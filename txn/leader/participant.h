@@ -79,8 +79,8 @@ class Participant {
   // Opens the transactions of a bequest. Call it right after Begin().
   void Inherit(const std::string& bytes, const ShardDescriptor& descriptor);
   // Refuses locks on `keys` until Reopen() or End(), and suspends the open transactions that hold
-  // some. Returns their locks as the bequest for `child`, or UNAVAILABLE if other keys are
-  // closed.
+  // some. Returns their locks as the bequest for `child`, or FAILED_PRECONDITION if other keys
+  // are closed.
   absl::StatusOr<std::string> Close(const GroupPtr& group, KeySet keys, storage::GroupId child);
   void Reopen();
   const std::optional<KeySet>& closed() const { return closed_; }

@@ -107,7 +107,10 @@ absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeySet key
   RETURN_IF_ERROR(CheckLeads(group));
   std::string bequest;
   if (!closes_keys_) return bequest;
-  if (closed_) return Refuse(Refusal::Kind::kNotNow, "other keys are being given away");
+  if (closed_) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("shard ", group->id().value(), " is being split at another key"));
+  }
   for (auto& [id, open] : open_) {
     if (open.committing) continue;
     proto::Bequest::Holder holder = HolderOf(id, open.age, locks_.table(), keys);
