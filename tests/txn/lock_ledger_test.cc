@@ -79,6 +79,8 @@ std::vector<uint32_t> Order(const Nearest& nearest, Duration ago,
   return nodes;
 }
 
+constexpr runtime::Timestamp kLatest(1'000'000'000'000);
+
 TEST(Nearest, SendsOldReadsToTheLocalNodeAndFreshOnesToTheLeader) {
   Nearest nearest;
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 2, 3));
@@ -107,10 +109,17 @@ TEST(Nearest, TriesTheReplicasOfItsOwnRegionFirst) {
 TEST(Nearest, PrefersASlightlyLaggingFollowerToADistantLeader) {
   Nearest nearest;
   nearest.Answered(NodeId(3), 100ms, kNow);
-  nearest.Behind(kLedgerGroup, NodeId(1), 30ms, kNow);
+  nearest.Behind(kLedgerGroup, NodeId(1), kLatest - 30ms, kLatest, kNow);
   EXPECT_THAT(Order(nearest, 0s), ElementsAre(1, 3, 2));
   // Ten seconds later, the lag measurement has expired.
   EXPECT_THAT(Order(nearest, 0s, NodeId(3), kNow + 10s), ElementsAre(3, 1, 2));
+}
+
+TEST(Nearest, LearnsNoLagFromAClockWithoutABoundOrAnUnknownSafeTime) {
+  Nearest nearest;
+  nearest.Behind(kLedgerGroup, NodeId(1), kLatest, runtime::Timestamp::Max(), kNow);
+  nearest.Behind(kLedgerGroup, NodeId(1), runtime::Timestamp::Min(), kLatest, kNow);
+  EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 2, 3));
 }
 
 TEST(Nearest, AnUnresponsiveReplicaComesLastForAWhile) {

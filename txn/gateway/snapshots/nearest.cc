@@ -8,6 +8,7 @@ namespace txn {
 using runtime::Duration;
 using runtime::MonotonicTime;
 using runtime::NodeId;
+using runtime::Timestamp;
 using namespace std::chrono_literals;
 using storage::GroupId;
 
@@ -41,10 +42,12 @@ void Nearest::Answered(NodeId node, Duration round_trip, MonotonicTime now) {
 
 void Nearest::Silent(NodeId node, MonotonicTime now) { silent_[node] = now; }
 
-void Nearest::Behind(GroupId group, NodeId node, Duration lag, MonotonicTime now) {
+void Nearest::Behind(GroupId group, NodeId node, Timestamp safe, Timestamp latest,
+                     MonotonicTime now) {
+  if (safe <= Timestamp(0) || safe == Timestamp::Max() || latest == Timestamp::Max()) return;
   std::optional<Guess>& guess = lags_[{group, node}];
   if (guess && now - guess->at > kLagKept) guess.reset();
-  Mix(std::max(lag, Duration(0)), now, &guess);
+  Mix(std::max(latest - safe, Duration(0)), now, &guess);
 }
 
 std::vector<Nearest::Candidate> Nearest::Order(const Question& question, MonotonicTime now) const {

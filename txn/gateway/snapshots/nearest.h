@@ -46,9 +46,10 @@ class Nearest {
   void Answered(runtime::NodeId node, runtime::Duration round_trip, runtime::MonotonicTime now);
   // Records that the node did not answer.
   void Silent(runtime::NodeId node, runtime::MonotonicTime now);
-  // Records how far the replica's safe time lagged behind the clock.
-  void Behind(storage::GroupId group, runtime::NodeId node, runtime::Duration lag,
-              runtime::MonotonicTime now);
+  // Records how far the replica's safe time lagged behind the clock's `latest`. An unknown safe
+  // time or a clock without a bound says nothing about the lag, and is ignored.
+  void Behind(storage::GroupId group, runtime::NodeId node, runtime::Timestamp safe,
+              runtime::Timestamp latest, runtime::MonotonicTime now);
   // Records that the replica has reached a safe time, so that reads up to it expect no wait.
   void Reached(storage::GroupId group, runtime::NodeId node, runtime::Timestamp safe) {
     reached_[{group, node}] = safe;

@@ -216,7 +216,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
     if (std::optional<ReplicaRows> rows = TryReadHere(read)) {
       leaders_.Learn(read.group, rows->leader);
       if (!at_leader)
-        nearest_.Behind(read.group, world_.node(), truetime_.Now().latest - rows->safe_time, Now());
+        nearest_.Behind(read.group, world_.node(), rows->safe_time, truetime_.Now().latest, Now());
       co_return *std::move(rows);
     }
   }
@@ -318,7 +318,7 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
     // After a failed round the leader may have changed or died, so followers get the full wait too.
     const bool waits = all_wait || candidate.node == leader;
     const Duration round_trip = candidate.all - candidate.wait;
-    candidate.wait = waits ? options_.attempt_max : 2 * candidate.wait;
+    candidate.wait = waits ? options_.attempt_max : 2 * std::min(candidate.wait, kFirstWaitMax);
     // A follower that is ahead may still have to apply a commit whose timestamp is just passing.
     if (read.local_reads) candidate.wait = std::max(candidate.wait, 2 * options_.hedge_after);
     if (!all_wait) candidate.wait = std::min(candidate.wait, kFirstWaitMax);
@@ -546,9 +546,8 @@ void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime as
   // For a long scan the leader sends an extra promise, on which other reads cannot count.
   if (rows.ok() && !IsLongPage(read)) safe = rows->safe_time;
   if (refusal && refusal->kind == Refusal::Kind::kNotSafeYet) safe = refusal->safe_time;
-  if (safe > Timestamp(0) && safe < Timestamp::Max()) {
-    nearest_.Behind(read.group, node, truetime_.Now().latest - safe, now);
-  }
+  if (safe != Timestamp::Min())
+    nearest_.Behind(read.group, node, safe, truetime_.Now().latest, now);
 }
 
 }  // namespace txn
