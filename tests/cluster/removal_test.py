@@ -160,10 +160,14 @@ class Readers(Case):
         read_past = f"BEGIN READ ONLY; SET LOCAL isochron.read_timestamp = '{past}'; "
         self.assertEqual(old, node.sql(read_past + self.STATE.format("t")))
         self.assertEqual(["100"], node.sql(read_past + "SELECT id FROM t WHERE a = -100"))
-        before = bytes_written(node)
-        changes = node.sql("SET work_mem = '64kB'; "
-                           "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL)")
-        self.assertLess(bytes_written(node) - before, 200_000, "it has sorted the deleted rows")
+        # A sort would spill in both reads. A write in the background may fall into one of them.
+        written = []
+        for read in ("peek", "get"):
+            before = bytes_written(node)
+            changes = node.sql("SET work_mem = '64kB'; "
+                               f"SELECT data FROM pg_logical_slot_{read}_changes('s', NULL, NULL)")
+            written.append(bytes_written(node) - before)
+        self.assertLess(min(written), 200_000, "it has sorted the deleted rows")
         self.assertEqual(["TRUNCATE", "INSERT", "INSERT"],
                          re.findall(r"table public\.t: (\w+)", "\n".join(changes)))
         self.assertEqual([], node.sql("SELECT * FROM isochron.check(cluster => true)"))
