@@ -2,12 +2,15 @@
 // checks that these do not depend on the first shard (SC-LEASE, SQ-AHEAD).
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "runtime/base/format.h"
+#include "runtime/tasks/sleep.h"
 #include "sql/engine/catalog/leases/schema_lease.h"
 #include "sql/engine/coordination/sequences.h"
 #include "tests/simulation/zoned_cluster.h"
@@ -483,6 +486,48 @@ TEST_F(FarSequence, AStoppingNodeReturnsItsBlock) {
   FindServerNode(zones_.world(1))->Reopen();
   zones_.universe().RunFor(6s);
   EXPECT_EQ(Next(2), "2");
+}
+
+// After `delay`, the node's clock is disrupted for good, and its interval is two minutes wide.
+runtime::Task<void> SpoilClock(simulated::NodeWorld* world, runtime::Duration delay) {
+  if (!(co_await runtime::SleepFor(delay)).ok()) co_return;
+  world->time_daemon().SetSilent(true);
+  world->time_daemon().StepRealtime(1s);
+  truetime::TrueTime& clock = FindServerNode(*world)->node()->truetime();
+  clock.Inject({.epsilon = 1min});
+  EXPECT_FALSE(clock.TimeSafe());
+}
+
+// A distant node draws values until its clock fails, and then falls silent. Returns how long
+// setval() waits for its lease.
+runtime::Duration WaitOfSetval(bool reserves_at_leader, runtime::Duration delay) {
+  ZonedCluster zones(kZoneTrip, std::vector<std::string>{"us", "us", "eu"});
+  EXPECT_EQ(zones.Ask(1, "CREATE SEQUENCE s"), "");
+  // A node asks the leader to reserve only once it knows that the leader is in another region.
+  zones.universe().RunFor(reserves_at_leader ? 10s : 1s);
+  FindServerNode(zones.world(3))->SpawnWhileOpen(SpoilClock(&zones.world(3), delay));
+  EXPECT_EQ(zones.Ask(3,
+                      "SELECT nextval('s'), pg_sleep(0.01) "
+                      "FROM pg_sleep(0.2), generate_series(1, 2000)"),
+            "57P03");
+  zones.universe().RunFor(2s);
+  zones.world(3).Pause();
+  const ZonedCluster::Answer set = zones.Run(1, {"SELECT setval('s', 5000)"});
+  EXPECT_EQ(set.value, "5000");
+  return set.took;
+}
+
+// The clock fails before a reservation, during one, or during a refill.
+TEST(FarSequenceLease, AnUnsafeClockStoresNoDistantEnd) {
+  for (const bool reserves_at_leader : {false, true}) {
+    runtime::Duration longest = {};
+    for (runtime::Duration delay = 100ms; delay < 700ms; delay += 40ms) {
+      const runtime::Duration waited = WaitOfSetval(reserves_at_leader, delay);
+      EXPECT_LT(waited, 2 * sql::Sequences::kAheadLease) << runtime::FormatDuration(delay);
+      longest = std::max(longest, waited);
+    }
+    EXPECT_GT(longest, 2 * sql::Sequences::kLease) << "the node has never fetched ahead";
+  }
 }
 
 class NearRoundTrips : public RoundTrips {

@@ -53,4 +53,11 @@ absl::StatusOr<SequenceRun> RunAfter(const SequenceRules& rules, SequencePositio
                      .count = std::max<uint64_t>(1, std::min(wanted, share))};
 }
 
+SequenceRun RunFrom(const SequenceRules& rules, const SequenceCounter& counter, uint64_t wanted) {
+  SequenceRun run{.first = counter.position.value, .increment = rules.increment, .count = 1};
+  const absl::StatusOr<SequenceRun> more = RunAfter(rules, counter.position, wanted);
+  if (more.ok() && more->count > 1 && more->first == run[1]) run.count += more->count;
+  return run;
+}
+
 }  // namespace sql

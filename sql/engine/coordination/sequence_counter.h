@@ -60,6 +60,9 @@ struct SequenceRun {
 absl::StatusOr<SequenceRun> RunAfter(const SequenceRules& rules, SequencePosition position,
                                      uint64_t wanted);
 
+// Returns the last value of `counter` and up to `wanted` values that follow it without a wrap.
+SequenceRun RunFrom(const SequenceRules& rules, const SequenceCounter& counter, uint64_t wanted);
+
 }  // namespace sql
 
 #endif  // SQL_ENGINE_COORDINATION_SEQUENCE_COUNTER_H_

@@ -134,6 +134,13 @@ bool FetchesAhead(runtime::World* world) {
          world->network().round_trip() >= kFarRoundTrip;
 }
 
+// An unsafe clock could choose a distant end, and setval() would wait for it if this node died.
+absl::StatusOr<Timestamp> EndOfLease(const truetime::TrueTime& truetime, runtime::Duration length) {
+  const Timestamp latest = truetime.Now().latest;
+  RETURN_IF_ERROR(truetime.CheckSafe());
+  return latest + length;
+}
+
 // Aims at blocks that last between an eighth and a half of their lease.
 uint64_t NextBlockSize(uint64_t size, runtime::Duration lasted) {
   if (lasted < Sequences::kLease / 8) return std::min(4 * size, kSizeMax);
@@ -186,14 +193,6 @@ std::optional<runtime::NodeId> DistantLeaderOf(const txn::Gateway& gateway,
     return is_distant(*leader) ? leader : std::nullopt;
   if (!std::ranges::all_of(shard->nodes, is_distant)) return std::nullopt;
   return shard->nodes.front();
-}
-
-// Returns the last value of `counter` and up to `wanted` values that follow it without a wrap.
-SequenceRun RunFrom(const SequenceRules& rules, const SequenceCounter& counter, uint64_t wanted) {
-  SequenceRun run{.first = counter.position.value, .increment = rules.increment, .count = 1};
-  const absl::StatusOr<SequenceRun> more = RunAfter(rules, counter.position, wanted);
-  if (more.ok() && more->count > 1 && more->first == run[1]) run.count += more->count;
-  return run;
 }
 
 }  // namespace
@@ -302,7 +301,7 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* r
   const Edit reserve = [&](SequenceCounter* counter) -> absl::Status {
     ASSIGN_OR_RETURN(reserved.run, RunAfter(*rules, counter->position, wanted));
     reserved.version = counter->version;
-    reserved.until = truetime_.Now().latest + (far ? kAheadLease : kLease);
+    ASSIGN_OR_RETURN(reserved.until, EndOfLease(truetime_, far ? kAheadLease : kLease));
     counter->position = {.value = reserved.run[reserved.run.count - 1], .called = true};
     if (reserved.run.count > 1) counter->leases.emplace(node_, reserved.until);
     return absl::OkStatus();
@@ -318,7 +317,9 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* r
 Task<bool> Sequences::ReserveAtLeader(const SequenceRules* rules, Supply* supply, uint64_t wanted) {
   const std::optional<runtime::NodeId> leader = DistantLeaderOf(gateway_, rules->key);
   if (!leader || !world_.level().Allows(runtime::feature::kReservationsAtLeader)) co_return false;
-  const Timestamp until = truetime_.Now().latest + kAheadLease;
+  const absl::StatusOr<Timestamp> end = EndOfLease(truetime_, kAheadLease);
+  if (!end.ok()) co_return false;
+  const Timestamp until = *end;
   ReservationRequest request;
   request.set_key(rules->key);
   request.set_first(rules->first);
@@ -520,7 +521,7 @@ Task<absl::Status> Sequences::Refill(Supply* supply) {
     reserved.run = RunFrom(rules, *counter, size - std::min(size, left));
     if (left + reserved.run.count <= kAheadMin / 2) return absl::NotFoundError("few values remain");
     reserved.version = counter->version;
-    reserved.until = truetime_.Now().latest + kAheadLease;
+    ASSIGN_OR_RETURN(reserved.until, EndOfLease(truetime_, kAheadLease));
     counter->position.value = reserved.run[reserved.run.count - 1];
     counter->leases.emplace(node_, reserved.until);
     return absl::OkStatus();

@@ -123,6 +123,7 @@ Task<absl::Status> HistoryKeeper::MoveBound() {
                       co_await PollHistoryState(&gateway_, &catalogs_, rules_of_));
   if (rules_ && state.rules.retention < rules_->retention) {
     const Timestamp seen = catalogs_.truetime().Now().latest;
+    CO_RETURN_IF_ERROR(catalogs_.truetime().CheckSafe());
     stays_until_ = std::max(stays_until_, seen + 2 * Interval() + kStoreAllowance);
   }
   rules_ = state.rules;

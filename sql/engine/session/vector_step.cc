@@ -28,6 +28,7 @@ Task<absl::StatusOr<bool>> VectorStep::Plan(size_t leaf, txn::Key start) {
   after_ = *before_;
   // With the time in them, numbers stay unique even if a standby's promotion has lost some steps.
   const runtime::Timestamp now = loop_.catalogs().truetime().Now().latest;
+  CO_RETURN_IF_ERROR(loop_.catalogs().truetime().CheckSafe());
   const auto microseconds = static_cast<size_t>(now.nanoseconds() / 1000);
   after_.next_number = std::max(after_.next_number + 1, microseconds);
   const uint64_t rows_max = after_.LeafRowsMax();

@@ -135,11 +135,12 @@ std::optional<IdLedger> TransactionIds::LedgerOf(const SessionFacts& session) co
   return IdLedger(&core_.schema.gateway(), *database);
 }
 
-uint64_t TransactionIds::AboveUntrackedIds() const {
+absl::StatusOr<uint64_t> TransactionIds::AboveUntrackedIds() const {
   constexpr int64_t kMargin = 10'000'000;  // In microseconds. A node's ids may run ahead of time.
-  return static_cast<uint64_t>(ToTimestamptz(core_.schema.catalogs().truetime().Now().latest) +
-                               kMargin)
-         << kNodeBitsOfId;
+  const truetime::TrueTime& truetime = core_.schema.catalogs().truetime();
+  const runtime::Timestamp latest = truetime.Now().latest;
+  RETURN_IF_ERROR(truetime.CheckSafe());
+  return static_cast<uint64_t>(ToTimestamptz(latest) + kMargin) << kNodeBitsOfId;
 }
 
 // A replay keeps the row ids or draws them anew, and the id follows them (TX-REPLAY).
@@ -151,7 +152,8 @@ Task<absl::StatusOr<uint64_t>> TransactionIds::Assign(const SessionFacts* sessio
   if (ledger) {
     CO_RETURN_IF_ERROR(core_.transaction.KeepLocks());  // The commit writes the ledger.
     const auto token = static_cast<uint64_t>(session->NewRowId());
-    CO_ASSIGN_OR_RETURN(own_, co_await ledger->Draw(holder, token, AboveUntrackedIds()));
+    CO_ASSIGN_OR_RETURN(const uint64_t above, AboveUntrackedIds());
+    CO_ASSIGN_OR_RETURN(own_, co_await ledger->Draw(holder, token, above));
     if (holder != nullptr) open_in_.emplace(*ledger);
     co_return own_;
   }
@@ -170,7 +172,8 @@ Task<absl::Status> TransactionIds::StartLedger(ObjectId database) {
   const DatabaseDefinition* const tracking = newest.catalog->FindDatabase(database);
   if (tracking == nullptr || !TracksIds(*tracking)) co_return IdsAreNotTracked();
   const IdLedger ledger(&core_.schema.gateway(), *tracking);
-  co_return (co_await ledger.Draw(/*holder=*/nullptr, /*token=*/0, AboveUntrackedIds())).status();
+  CO_ASSIGN_OR_RETURN(const uint64_t above, AboveUntrackedIds());
+  co_return (co_await ledger.Draw(/*holder=*/nullptr, /*token=*/0, above)).status();
 }
 
 Task<absl::StatusOr<IdSnapshot>> TransactionIds::SnapshotAt(const SessionFacts* session,

@@ -52,7 +52,7 @@ class TransactionIds : public TransactionPart {
  private:
   // Returns nullopt unless the session's database tracks its ids.
   std::optional<IdLedger> LedgerOf(const SessionFacts& session) const;
-  uint64_t AboveUntrackedIds() const;
+  absl::StatusOr<uint64_t> AboveUntrackedIds() const;
   runtime::Task<absl::Status> StartLedger(ObjectId database);
 
   TransactionCore& core_;
