@@ -2,7 +2,8 @@
 // checks that these do not depend on the first shard (SC-LEASE, SQ-AHEAD).
 #include <gtest/gtest.h>
 
-#include <algorithm>
+#include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -500,7 +501,8 @@ runtime::Task<void> SpoilClock(simulated::NodeWorld* world, runtime::Duration de
 
 // A distant node draws values until its clock fails, and then falls silent. Returns how long
 // setval() waits for its lease.
-runtime::Duration WaitOfSetval(bool reserves_at_leader, runtime::Duration delay) {
+runtime::Duration WaitOfSetval(bool reserves_at_leader, runtime::Duration delay,
+                               std::map<std::string, uint64_t>* probes) {
   ZonedCluster zones(kZoneTrip, std::vector<std::string>{"us", "us", "eu"});
   EXPECT_EQ(zones.Ask(1, "CREATE SEQUENCE s"), "");
   // A node asks the leader to reserve only once it knows that the leader is in another region.
@@ -511,6 +513,7 @@ runtime::Duration WaitOfSetval(bool reserves_at_leader, runtime::Duration delay)
                       "FROM pg_sleep(0.2), generate_series(1, 2000)"),
             "57P03");
   zones.universe().RunFor(2s);
+  for (const auto& [probe, count] : zones.universe().probes()) (*probes)[probe] += count;
   zones.world(3).Pause();
   const ZonedCluster::Answer set = zones.Run(1, {"SELECT setval('s', 5000)"});
   EXPECT_EQ(set.value, "5000");
@@ -520,13 +523,13 @@ runtime::Duration WaitOfSetval(bool reserves_at_leader, runtime::Duration delay)
 // The clock fails before a reservation, during one, or during a refill.
 TEST(FarSequenceLease, AnUnsafeClockStoresNoDistantEnd) {
   for (const bool reserves_at_leader : {false, true}) {
-    runtime::Duration longest = {};
+    std::map<std::string, uint64_t> probes;
     for (runtime::Duration delay = 100ms; delay < 700ms; delay += 40ms) {
-      const runtime::Duration waited = WaitOfSetval(reserves_at_leader, delay);
+      const runtime::Duration waited = WaitOfSetval(reserves_at_leader, delay, &probes);
       EXPECT_LT(waited, 2 * sql::Sequences::kAheadLease) << runtime::FormatDuration(delay);
-      longest = std::max(longest, waited);
     }
-    EXPECT_GT(longest, 2 * sql::Sequences::kLease) << "the node has never fetched ahead";
+    EXPECT_EQ(probes["sql.sequence_reserved_at_leader"] > 0, reserves_at_leader);
+    EXPECT_GT(probes["sql.sequence_refilled"], 0U);
   }
 }
 

@@ -17,6 +17,17 @@ namespace sql {
 
 using runtime::Task;
 
+namespace {
+
+// An unsafe clock could choose a distant end, and no other node could take the work before it.
+Task<absl::Status> StoreIfSafe(const truetime::TrueTime* truetime, const NodeLease::Store* store,
+                               LeaseMark mark, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(truetime->CheckSafe());
+  co_return co_await (*store)(mark, transaction);
+}
+
+}  // namespace
+
 NodeLease::NodeLease(NodeLiveness* liveness, txn::Gateway* gateway, LeaseTerms terms)
     : liveness_(*liveness),
       gateway_(*gateway),
@@ -46,7 +57,7 @@ Task<absl::Status> NodeLease::Write(Store store) {
   LeaseMark mark;
   const txn::Gateway::Body write = [&](txn::Transaction* transaction) {
     mark = NewMark();
-    return store(mark, transaction);
+    return StoreIfSafe(&liveness_.truetime_, &store, mark, transaction);
   };
   CO_RETURN_IF_ERROR((co_await gateway_.Run(write)).status());
   lease_->Extend(mark.until);
