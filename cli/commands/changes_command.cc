@@ -189,7 +189,7 @@ class ChangesCommand final : public Command {
   static bool MayPass(const absl::Status& error) {
     const std::string state = sql::ReportOf(error).sqlstate;
     return state.starts_with("08") || state.starts_with("40") || state.starts_with("57P") ||
-           state == sql::sqlstate::kObjectInUse;
+           state == sql::sqlstate::kInsufficientResources || state == sql::sqlstate::kObjectInUse;
   }
 
   absl::Status Follow() {

@@ -62,8 +62,8 @@ absl::Status Explained(absl::Status status, const std::string& step) {
 }
 
 bool IsWorthAnotherTry(const absl::Status& error) {
-  constexpr std::array<const char*, 7> kStates = {"08001", "08006", "40001", "40003",
-                                                  "40P01", "57P01", "57P03"};
+  constexpr std::array<const char*, 8> kStates = {"08001", "08006", "40001", "40003",
+                                                  "40P01", "53000", "57P01", "57P03"};
   return absl::IsUnavailable(error) || std::ranges::any_of(kStates, [&](const char* state) {
            return sql::HasState(error, state);
          });

@@ -23,6 +23,7 @@
 #include "sql/engine/session/database.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/text/utf8.h"
+#include "txn/gateway/session_errors.h"
 
 namespace server {
 
@@ -69,6 +70,7 @@ int HttpStatusOf(const absl::Status& status) {
   if (absl::IsUnauthenticated(status)) return 401;
   if (absl::IsPermissionDenied(status)) return 403;
   if (absl::IsAborted(status)) return 409;
+  if (txn::IsOverload(status)) return 503;
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ? 503 : 400;
 }
 

@@ -7,6 +7,7 @@
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
+#include "txn/calls/no_memory.h"
 
 namespace txn {
 
@@ -50,7 +51,7 @@ Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::St
   // A cancellation by the caller is no evidence that the node has failed.
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   if (cancel != nullptr && cancel->cancelled()) co_return Next{.end = cancel->reason()};
-  tries->last = error;
+  KeepReason(error, &tries->last);
   const bool redirected = refusal && refusal->leader != NodeId() && refusal->leader != asked;
   if (redirected) {
     Follow(group, refusal->leader);

@@ -3,6 +3,7 @@
 #define TXN_CALLS_NO_MEMORY_H_
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "txn/shard/refusal.h"
 
@@ -17,6 +18,16 @@ inline absl::Status NoMemory(Refusal::Kind kind = Refusal::Kind::kNotNow) {
   return Refuse(kind, kNoMemory);
 }
 inline bool IsNoMemory(const absl::Status& status) { return status.message() == kNoMemory; }
+
+// Chooses the error with which a call that runs out of time explains itself. The last try often
+// just times out, and must not hide that the earlier ones were refused for lack of memory.
+inline void KeepReason(const absl::Status& error, absl::Status* reason) {
+  if (!IsNoMemory(*reason)) *reason = error;
+}
+// Whether a call has run out of time, and gives lack of memory as its reason.
+inline bool EndedWithoutMemory(const absl::Status& error) {
+  return absl::EndsWith(error.message(), kNoMemory);
+}
 
 }  // namespace txn
 

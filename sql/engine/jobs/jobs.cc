@@ -13,6 +13,7 @@
 #include "sql/engine/jobs/features.h"
 #include "sql/engine/jobs/job_rows.h"
 #include "sql/engine/types/error.h"
+#include "txn/gateway/session_errors.h"
 
 namespace sql {
 
@@ -86,7 +87,8 @@ Task<absl::StatusOr<std::string>> Jobs::Await(JobId id) {
   constexpr runtime::Duration kPauseMax = std::chrono::milliseconds(100);
   for (runtime::Backoff backoff(kPauseMax / 16, kPauseMax);;) {
     const absl::StatusOr<JobRecord> job = co_await Find(id);
-    if (!job.ok() && !absl::IsUnavailable(job.status())) co_return job.status();
+    const bool may_pass = absl::IsUnavailable(job.status()) || txn::IsOverload(job.status());
+    if (!job.ok() && !may_pass) co_return job.status();
     if (job.ok() && job->state == JobState::kSucceeded) co_return job->result;
     if (job.ok() && job->state == JobState::kCancelled) co_return JobCancelled(id);
     if (job.ok() && job->state == JobState::kFailed) co_return job->error;

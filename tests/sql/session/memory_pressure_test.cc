@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -129,6 +130,23 @@ TEST_F(ShortOfMemory, ExhaustionHoldsUpOnlyTheNewWorkOfClients) {
   EXPECT_TRUE(sql_.client("new")->running());
   gauge_.Use(ScriptedGauge::kFull);
   EXPECT_EQ(Outcome("new"), "1100");
+}
+
+runtime::Task<absl::Status> ScanFirstShard(txn::Gateway* gateway, txn::ReadBound bound) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway->BeginReadOnly(bound);
+  const txn::ScanQuery query{.range = gateway->map().Find("")->range};
+  co_return (co_await snapshot->Scan(query)).status();
+}
+
+TEST_F(ShortOfMemory, AReadThatNoReplicaHasMemoryForEndsAsOverload) {
+  txn::TransactionCluster& cluster = sql_.cluster();
+  EXPECT_EQ(Ask("ada", "COMMENT ON TABLE t IS '" + std::string(100'000, 'x') + "'"), "");
+  gauge_.Use(ScriptedGauge::kCritical);
+  for (const bool single : {false, true}) {
+    const absl::Status read =
+        cluster.Await(4, ScanFirstShard(cluster.gateway(4), {.single = single})).value();
+    EXPECT_EQ(ReportOf(read).sqlstate, "53000") << read;
+  }
 }
 
 TEST_F(ShortOfMemory, EveryWaitEnds) {

@@ -23,6 +23,7 @@
 #include "runtime/world/experiments.h"
 #include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
+#include "txn/calls/no_memory.h"
 #include "txn/calls/second_try.h"
 #include "txn/gateway/first_error.h"
 #include "txn/leader/shard_server.h"
@@ -232,6 +233,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
   }
   absl::StatusOr<ReplicaRows> rows = co_await (newest ? ReadNewest(std::move(read), deadline)
                                                       : ReadAtAny(std::move(read), deadline));
+  if (EndedWithoutMemory(rows.status())) co_return NoMemory(Refusal::Kind::kOverloaded);
   if (rows.ok()) CO_RETURN_IF_ERROR(co_await RestAfterReads(&world_, account));
   co_return rows;
 }
@@ -287,7 +289,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
       } else if (IsFinal(map_, read.group, rows.status())) {
         co_return rows;
       }
-      last = rows.status();
+      KeepReason(rows.status(), &last);
     }
     const Duration pause = backoff.NextWithJitter(world_.random());
     CO_RETURN_IF_ERROR(co_await runtime::SleepUntil(std::min(Now() + pause, deadline)));
