@@ -138,6 +138,19 @@ class Checks(Repository):
         self.assertEqual([os.nice(0), 19], [int((self.build / f"{name}.nice").read_text())
                                             for name in ("demo.c", "simulation.seeds.b")])
 
+    def test_computing_gets_more_time_beside_a_timed_test(self):
+        self.write("CMakeLists.txt", FILES["CMakeLists.txt"]
+                   + "set_tests_properties(simulation.seeds.b PROPERTIES TIMEOUT 3)\n")
+        self.commit()
+        self.write("build/release/simulation.seeds.b.sh", "sleep 5")
+        self.write("build/release/demo.c.sh",
+                   f"while grep -qx 'simulation.seeds.b - -' ../../{LEDGER}; do sleep 0.1; done")
+        self.run_("scripts/check", "demo.c", "simulation.*")
+
+        self.write("build/release/simulation.seeds.b.sh", "sleep 600")
+        self.assertIn("It ran out of time.",
+                      self.run_("scripts/check", "--again", "simulation.*", status=1))
+
     def hang(self):
         """Makes demo.c start a daemon, and never end. Returns the file with the daemon's pid."""
         self.write("build/release/demo.c.sh",

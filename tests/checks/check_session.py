@@ -92,7 +92,7 @@ class CheckSession:
         self.unrecorded = 0
         self.interrupted = False
         self.runner = Runner()
-        self.background = Runner(niceness=19)  # It runs the jobs that only compute.
+        self.background = Runner(gives_way_to=self.runner)  # It runs the jobs that only compute.
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGALRM):
             signal.signal(number, self._on_signal)
         signal.setitimer(signal.ITIMER_REAL, minutes * 60 if minutes else 0)

@@ -1,5 +1,6 @@
 """Runner: starts the commands of the deep checks, and ends them all when it is stopped."""
 
+import math
 import os
 import select
 import signal
@@ -7,12 +8,15 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 KEEPER = Path(__file__).with_name("keeper.py")
 TIMED_OUT = 124
+LOWEST_PRIORITY = 19
+STARVED_WEIGHT = 0.1  # What a second counts while a command gives way to others.
 
 
 class Stopped(Exception):
@@ -27,9 +31,15 @@ class Done(NamedTuple):
 class Runner:
     """Any number of threads may use it."""
 
-    def __init__(self, niceness: int = 0) -> None:
+    def __init__(self, gives_way_to: "Runner | None" = None) -> None:
+        """A runner that gives way to another starts its commands at the lowest priority.
+
+        They may hardly get a core while the other runs a command, so that time counts less
+        towards their limits.
+        """
         self.stopped = False
-        self._niceness = niceness
+        self._gives_way_to = gives_way_to
+        self._niceness = LOWEST_PRIORITY if gives_way_to else 0
         self._keepers: set[int] = set()
         self._lock = threading.RLock()  # A signal handler may call stop() at any moment.
         self._thread = threading.local()
@@ -39,6 +49,10 @@ class Runner:
             self.stopped = True
             for keeper in self._keepers:
                 os.kill(keeper, signal.SIGTERM)
+
+    def is_busy(self) -> bool:
+        with self._lock:
+            return bool(self._keepers)
 
     def cpu_seconds(self) -> float:
         """Returns the CPU time of all commands that the calling thread has run."""
@@ -66,9 +80,19 @@ class Runner:
             output.seek(0)
             return Done(status, output.read().decode(errors="replace"))
 
-    def _wait_for(self, keeper: subprocess.Popen[bytes], timeout: float | None) -> int:
+    def _ends_in_time(self, keeper: subprocess.Popen[bytes], timeout: float | None) -> bool:
+        left = math.inf if timeout is None else timeout
         with open(os.pidfd_open(keeper.pid), "rb", buffering=0) as process:
-            ended = not self.stopped and select.select([process], [], [], timeout)[0]
+            while left > 0 and not self.stopped:
+                started = time.monotonic()
+                if select.select([process], [], [], min(left, 1))[0]:
+                    return True
+                starved = self._gives_way_to and self._gives_way_to.is_busy()
+                left -= (time.monotonic() - started) * (STARVED_WEIGHT if starved else 1)
+        return False
+
+    def _wait_for(self, keeper: subprocess.Popen[bytes], timeout: float | None) -> int:
+        ended = self._ends_in_time(keeper, timeout)
         if not ended:
             os.kill(keeper.pid, signal.SIGTERM)
         with self._lock:

@@ -56,6 +56,6 @@ class Schedule:
         places = self.cores
         if job.load is Load.TIMED and any(other.load is Load.COMPUTING
                                           for other in self.waiting + self.running):
-            places = max(1, self.cores // 2)  # More could starve the others past their time limits.
+            places = max(1, self.cores // 2)  # More could starve the others.
         return (sum(other.load is job.load for other in self.running) < places
                 and not any(map(conflicts, self.running)))
