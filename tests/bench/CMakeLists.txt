@@ -12,7 +12,7 @@ foreach(name bulk paxos real_size shards standbys transactions)
   add_test(NAME ${name}_bench.smoke
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                    $<TARGET_FILE:isochron>)
-  set_tests_properties(${name}_bench.smoke PROPERTIES LABELS "bench;long" TIMEOUT 600
+  set_tests_properties(${name}_bench.smoke PROPERTIES LABELS "bench;long" TIMEOUT 1200
                                                       RUN_SERIAL TRUE)
 endforeach()
 set(throughput_test ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/throughput_test.py

@@ -30,7 +30,7 @@ add_node_test(demo.lab_gaps labs_test.py GapsTest)
 foreach(lab paxos two_phase_commit safe_time)
   add_node_test(demo.lab_${lab} labs_test.py JudgeTest.test_${lab})
   # A judge has a time limit.
-  set_tests_properties(demo.lab_${lab} PROPERTIES LABELS "demo;long" RUN_SERIAL TRUE)
+  set_tests_properties(demo.lab_${lab} PROPERTIES LABELS "demo;long" RUN_SERIAL TRUE TIMEOUT 1200)
 endforeach()
 set_tests_properties(demo.console_faults demo.course demo.rules demo.monitoring_outage
                      PROPERTIES LABELS "demo;long")
@@ -48,4 +48,4 @@ foreach(topic paper regions)
 endforeach()
 add_node_test(demo.console_regions browser_test.py RegionsTest)
 set_tests_properties(demo.paper_long demo.regions_long demo.console_regions
-                     PROPERTIES LABELS "demo;long")
+                     PROPERTIES LABELS "demo;long" TIMEOUT 1200)

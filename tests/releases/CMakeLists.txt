@@ -1,4 +1,6 @@
 add_node_test(releases releases_test.py)
+# Each release adds an archive, which takes minutes on a slow machine.
+set_tests_properties(releases PROPERTIES TIMEOUT 1200)
 add_node_test(releases.levels levels_test.py ${PROJECT_VERSION})
 add_node_test(releases.stored_keys stored_keys_test.py)
 add_node_test(releases.former_results former_results_test.py)
