@@ -103,6 +103,21 @@ TEST_F(TimeMasters, AClockSlewsTowardsTheMedianSystemClockOrChronyd) {
   EXPECT_EQ(clock.At(now + 1s), Timestamp() + 101s - 250us);
 }
 
+TEST_F(TimeMasters, AClockReachesMastersWhoseOscillatorsErrTheOtherWay) {
+  masters = {1, SetOf({2}), SetOf({2})};
+  now = now + rules.silence;
+  Hear(2, 100s);
+  ASSERT_EQ(Tick(), ServiceClock::Did::kStarted);
+  Duration theirs = 100s - 9ms;
+  for (int second = 0; second < 100; ++second) {
+    Hear(2, theirs);
+    ASSERT_EQ(Tick(), ServiceClock::Did::kNothing);
+    now = now + 1s;
+    theirs += 1s - 400us - 250us;  // The oscillators differ by 400 ppm, and UTC is behind both.
+  }
+  EXPECT_LT(*clock.At(now), Timestamp() + theirs + 1ms);
+}
+
 TEST(ChooseMasters, TakesAnOddNumberFromAllZonesAndReplacesALostOne) {
   std::vector<MasterCandidate> nodes = {{NodeId(1), "", "a"}, {NodeId(2), "", "a", true}};
   EXPECT_EQ(ChooseMasters(nodes), SetOf({2}));

@@ -27,9 +27,10 @@ namespace truetime {
 struct ClusterTimeRules {
   // The oscillators of a master and of its reader may each be off by 200 ppm. The master also
   // slews, at the two rates below. The sum is rounded up.
-  static constexpr double kDriftPpm = 1055;
+  static constexpr double kDriftPpm = 1155;
   Drift drift = Drift::FromPpm(kDriftPpm);
-  int64_t to_masters_ppm = 400;
+  // This exceeds the difference of two oscillators, or a clock could never reach the masters.
+  int64_t to_masters_ppm = 500;
   int64_t to_utc_ppm = 250;
 
   // A new reading uses only replies to questions that are at most this old.
