@@ -59,6 +59,12 @@ Duration LinkBacklog(const TransactionClusterOptions& options) {
   return options.workload == "huge" ? 240s : 0s;
 }
 
+// With the smallest thresholds, a page has two rows and a slice has 16 bytes. The 100 rows and two
+// values of 700 bytes then take about 150 round trips, one after another.
+int MessagesOfFullRead(const TransactionClusterOptions& options) {
+  return options.workload == "large" ? 300 : 0;
+}
+
 LockWatcher::Faults FaultsOf(const TransactionClusterOptions& options) {
   if (options.clocks_lie) return LockWatcher::Faults::kLyingClocks;
   return options.faultless ? LockWatcher::Faults::kNone : LockWatcher::Faults::kTolerated;
@@ -425,7 +431,8 @@ void TransactionCluster::DemandRest() {
     return frame_.FailLiveness(
         "locks, prepared transactions or outcomes stay when nothing goes on");
   }
-  if (!OnEveryNode([this](TransactionNode* node) { return ReadAll(node); }, 3 * lease())) {
+  const Duration read_max = 3 * lease() + MessagesOfFullRead(options_) * frame_.distance();
+  if (!OnEveryNode([this](TransactionNode* node) { return ReadAll(node); }, read_max)) {
     return frame_.FailLiveness("what was written cannot be read");
   }
   DemandEquality();
