@@ -304,8 +304,9 @@ void RunSqlTenants(simulated::Universe* universe) {
   cluster.Begin(bank.Close());
   cluster.DemandEnd("what was written cannot be read");
   cluster.Begin(bank.CheckAccounts());
+  // The master now merges the idle parts and balances the nodes, so one copy follows another.
   cluster.DemandEnd("SH-SPLIT: the check of a table cannot compare all its replicas",
-                    cluster.LongestCopy());
+                    cluster.nodes() * cluster.LongestCopy());
   cluster.DemandRest();
   universe->Note(bank.transfers());
 }
