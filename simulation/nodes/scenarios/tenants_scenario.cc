@@ -304,7 +304,7 @@ void RunSqlTenants(simulated::Universe* universe) {
   cluster.Begin(bank.Close());
   cluster.DemandEnd("what was written cannot be read");
   cluster.Begin(bank.CheckAccounts());
-  // The master now merges the idle parts and balances the nodes, so one copy follows another.
+  // Once the clients have stopped, the master merges and moves parts, one copy after another.
   cluster.DemandEnd("SH-SPLIT: the check of a table cannot compare all its replicas",
                     cluster.nodes() * cluster.LongestCopy());
   cluster.DemandRest();

@@ -135,6 +135,15 @@ void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
   draw(&gateway->transactions_max, 3);
 }
 
+bool HasRefusingLimits(const txn::ShardServerOptions& shards, const txn::GatewayOptions& gateway) {
+  const txn::ShardServerOptions usual;
+  return shards.participant.locks.locks_max < usual.participant.locks.locks_max ||
+         shards.participant.locks.entries_max < usual.participant.locks.entries_max ||
+         shards.participant.transactions_max < usual.participant.transactions_max ||
+         shards.coordinator.commits_max < usual.coordinator.commits_max ||
+         gateway.transactions_max < txn::GatewayOptions().transactions_max;
+}
+
 Duration SnapshotMax(const paxos::HostOptions& host, Duration distance) {
   // The approximate size of a group at the end of a run.
   constexpr size_t kSnapshotBytes = 128 << 10;

@@ -37,6 +37,8 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
 void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
                      txn::ShardServerOptions* shards, txn::GatewayOptions* gateway,
                      bool may_refuse = true);
+// Whether DrawSmallLimits() has lowered a limit beyond which a transaction is refused.
+bool HasRefusingLimits(const txn::ShardServerOptions& shards, const txn::GatewayOptions& gateway);
 
 // Returns a time limit for copying a shard when the one-way message delay is `distance`. Each chunk
 // takes a round trip.

@@ -141,9 +141,13 @@ void RunThresholdsScenario(simulated::Universe* universe) {
   const auto adjust = [&random](TransactionNodeOptions* node) {
     DrawSmallLimits(&random, &node->of_host.host, &node->shards, &node->gateway);
   };
+  // With the smallest thresholds, a page has two rows and a slice has 16 bytes. The 100 rows of
+  // `large` and its two values of 700 bytes then take about 150 round trips, or 300 messages.
+  const bool large = workload == "large";
   RunReshaped(universe, {.workload = workload,
                          .together = true,
-                         .sizes = workload == "large" ? Sizes::kSmallBuffers : Sizes::kDrawn,
+                         .sizes = large ? Sizes::kSmallBuffers : Sizes::kDrawn,
+                         .full_read_messages = large ? 300 : 0,
                          .adjust = adjust});
 }
 

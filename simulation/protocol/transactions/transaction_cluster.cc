@@ -14,6 +14,7 @@
 #include "simulation/protocol/frame/pending_work.h"
 #include "simulation/protocol/story/testimony.h"
 #include "storage/store/store.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/leader/replica_reads.h"
 #include "workload/keys/answers/varied_reads.h"
 #include "workload/keys/recorded.h"
@@ -57,12 +58,6 @@ Task<void> PrepareRows(TransactionTruth* truth, TransactionNode* node) {
 // can block a slow link for minutes after it has healed.
 Duration LinkBacklog(const TransactionClusterOptions& options) {
   return options.workload == "huge" ? 240s : 0s;
-}
-
-// With the smallest thresholds, a page has two rows and a slice has 16 bytes. The 100 rows and two
-// values of 700 bytes then take about 150 round trips, one after another.
-int MessagesOfFullRead(const TransactionClusterOptions& options) {
-  return options.workload == "large" ? 300 : 0;
 }
 
 LockWatcher::Faults FaultsOf(const TransactionClusterOptions& options) {
@@ -329,6 +324,10 @@ Task<void> TransactionCluster::ProveAlive(TransactionNode* node) {
     const absl::StatusOr<runtime::Timestamp> written = co_await node->gateway().Run(
         [keys](txn::Transaction* transaction) { return WriteAll(keys, transaction); }, &age);
     if (written.ok()) break;
+    // A full shard or gateway refuses transactions of any age, so busy clients could take every
+    // place that becomes free.
+    truth_.making_room |= txn::IsOverload(written.status()) &&
+                          HasRefusingLimits(node_options_.shards, node_options_.gateway);
     if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
   }
   while (true) {
@@ -359,6 +358,7 @@ void TransactionCluster::DemandLife() {
     frame_.FailLiveness(
         "three leases after all was well, a node has not written and read all shards");
   }
+  truth_.making_room = false;
 }
 
 bool TransactionCluster::AllIdle() const {
@@ -431,7 +431,7 @@ void TransactionCluster::DemandRest() {
     return frame_.FailLiveness(
         "locks, prepared transactions or outcomes stay when nothing goes on");
   }
-  const Duration read_max = 3 * lease() + MessagesOfFullRead(options_) * frame_.distance();
+  const Duration read_max = 3 * lease() + options_.full_read_messages * frame_.distance();
   if (!OnEveryNode([this](TransactionNode* node) { return ReadAll(node); }, read_max)) {
     return frame_.FailLiveness("what was written cannot be read");
   }

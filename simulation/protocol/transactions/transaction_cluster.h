@@ -45,6 +45,8 @@ struct TransactionClusterOptions {
     kDefault,       // All are as in production.
   };
   Sizes sizes = Sizes::kDrawn;
+  // The last read of all data may take three leases, plus the delay of this many messages.
+  int full_read_messages = 0;
   // These override the drawn settings.
   std::optional<runtime::Duration> distance = {};
   std::function<void(TransactionNodeOptions*)> adjust = {};
@@ -68,7 +70,7 @@ class TransactionCluster {
   // Waits until every node's clock, log and store are healthy.
   void Settle();
   // Requires that every node commits and reads back a transaction over all shards within a few
-  // leases.
+  // leases. The clients go on meanwhile, unless a drawn small limit refuses that transaction.
   void DemandLife();
   // Stops the clients. Requires that unknown outcomes are resolved, that no locks, prepared
   // transactions or undelivered outcomes remain, that every node can read all data, and that the

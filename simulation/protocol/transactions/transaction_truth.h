@@ -36,6 +36,8 @@ struct TransactionTruth {
   bool open = false;
   // When set, clients start no new transactions.
   bool quiet = false;
+  // While it is set, clients begin no new act.
+  bool making_room = false;
   // `calm` stops the random shard changes. `last_group` is the highest shard number allocated.
   bool calm = false;
   storage::GroupId last_group;
