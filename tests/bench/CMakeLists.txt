@@ -17,8 +17,10 @@ foreach(name bulk paxos real_size shards standbys transactions)
 endforeach()
 set(throughput_test ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/throughput_test.py
                     $<TARGET_FILE:isochron>)
-add_test(NAME bench.throughput COMMAND ${throughput_test} Fit Simulated)
+add_test(NAME bench.throughput COMMAND ${throughput_test} Fit)
 set_tests_properties(bench.throughput PROPERTIES LABELS bench TIMEOUT 300)
+add_test(NAME simulated_throughput_bench.smoke COMMAND ${throughput_test} Simulated)
+set_tests_properties(simulated_throughput_bench.smoke PROPERTIES LABELS "bench;long" TIMEOUT 600)
 add_test(NAME throughput_bench.smoke COMMAND ${throughput_test} Real)
 set_tests_properties(throughput_bench.smoke PROPERTIES LABELS "bench;long" TIMEOUT 600
                                                        RUN_SERIAL TRUE)
