@@ -246,18 +246,21 @@ Task<void> ChargeBusyLeaders(simulated::Universe* universe, double share) {
   co_return;
 }
 
+constexpr runtime::Duration kCutMax = 120s;
+
 // A crashed gateway's parts block a split until a leader drops them (TX-STAGE). So a run in which a
-// split has met such parts gets that time too.
+// split has met such parts gets that time too. A new shard has no majority while the replicas of
+// its parent still fetch a snapshot, so each run gets the time of a copy.
 void DemandCut(simulated::Universe* universe, ServerCluster* cluster,
                const std::function<bool()>& is_cut) {
-  constexpr runtime::Duration kCutMax = 120s;
+  const runtime::Duration limit = kCutMax + cluster->LongestCopy();
   constexpr char kComplaint[] = "SH-CUT: the master does not split a busy shard into sets";
   const auto is_cut_or_blocked = [&] {
     return is_cut() || universe->probes().contains("txn.split_meets_silent_parts");
   };
-  cluster->Demand(is_cut_or_blocked, kCutMax, kComplaint);
+  cluster->Demand(is_cut_or_blocked, limit, kComplaint);
   const runtime::Duration kept = cluster->node_options().shards.participant.parts_kept_for();
-  cluster->Demand(is_cut, kCutMax + cluster->nodes() * kept, kComplaint);
+  cluster->Demand(is_cut, limit + cluster->nodes() * kept, kComplaint);
 }
 
 void RunSqlTenants(simulated::Universe* universe) {
@@ -291,7 +294,8 @@ void RunSqlTenants(simulated::Universe* universe) {
   const auto has_begun = [&] {
     return strikes_early ? universe->probes().contains("txn.wait.split_entry") : bank.saw_cut();
   };
-  DemandCut(universe, &cluster, has_begun);
+  // The aimed faults may foil every split, so one is demanded only after they have stopped.
+  universe->RunUntil(has_begun, kCutMax);
   cluster.Chaos(harms, 12s);
   steering.Stop();
   cluster.Settle();
