@@ -1,5 +1,7 @@
 #include "simulation/protocol/frame/drawn_options.h"
 
+#include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -21,6 +23,15 @@ storage::RowFileOptions DrawRowFileOptions(runtime::Random* random) {
           .erase_period = OneOf<std::optional<Duration>>(random, {1s, std::nullopt}),
           .fold_bytes_min = OneOf<size_t>(random, {1, 300}),
           .fold_bytes = OneOf<size_t>(random, {1 << 10, 32 << 10})};
+}
+
+// The limits beyond which a transaction is refused, each with its small value.
+auto RefusingLimits(auto& shards, auto& gateway) {
+  return std::array{std::pair(&shards.participant.locks.locks_max, size_t{150}),
+                    std::pair(&shards.participant.locks.entries_max, size_t{300}),
+                    std::pair(&shards.participant.transactions_max, size_t{5}),
+                    std::pair(&shards.coordinator.commits_max, size_t{2}),
+                    std::pair(&gateway.transactions_max, size_t{3})};
 }
 
 }  // namespace
@@ -128,20 +139,15 @@ void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
   draw(&gateway->parts_per_file, gateway->part_bytes <= 400 ? 3 : 1);
   // These refuse work, so few runs have them.
   if (!may_refuse || random->Chance(0.6)) return;
-  draw(&locks.locks_max, 150);
-  draw(&locks.entries_max, 300);
-  draw(&shards->participant.transactions_max, 5);
-  draw(&shards->coordinator.commits_max, 2);
-  draw(&gateway->transactions_max, 3);
+  for (const auto& [limit, small] : RefusingLimits(*shards, *gateway)) draw(limit, small);
 }
 
 bool HasRefusingLimits(const txn::ShardServerOptions& shards, const txn::GatewayOptions& gateway) {
-  const txn::ShardServerOptions usual;
-  return shards.participant.locks.locks_max < usual.participant.locks.locks_max ||
-         shards.participant.locks.entries_max < usual.participant.locks.entries_max ||
-         shards.participant.transactions_max < usual.participant.transactions_max ||
-         shards.coordinator.commits_max < usual.coordinator.commits_max ||
-         gateway.transactions_max < txn::GatewayOptions().transactions_max;
+  const txn::ShardServerOptions usual_shards;
+  const txn::GatewayOptions usual_gateway;
+  return !std::ranges::equal(
+      RefusingLimits(shards, gateway), RefusingLimits(usual_shards, usual_gateway),
+      [](const auto& limit, const auto& usual) { return *limit.first >= *usual.first; });
 }
 
 Duration SnapshotMax(const paxos::HostOptions& host, Duration distance) {

@@ -36,7 +36,7 @@ struct TransactionTruth {
   bool open = false;
   // When set, clients start no new transactions.
   bool quiet = false;
-  // While it is set, clients begin no new act.
+  // While it is set, a client finishes its current step of the workload and starts no other.
   bool making_room = false;
   // `calm` stops the random shard changes. `last_group` is the highest shard number allocated.
   bool calm = false;
