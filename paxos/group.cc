@@ -515,6 +515,12 @@ std::vector<runtime::NodeId> Group::absent() const {
   return nodes;
 }
 
+bool Group::NeedsNoSnapshot(const Member& member) const {
+  if (member.replica == replica_.self()) return true;
+  const Peer* const peer = replica_.FindPeer(member.replica);
+  return peer != nullptr && peer->has_state && Next(peer->durable_through) >= truncated_before_;
+}
+
 std::vector<runtime::NodeId> Group::outrun() const {
   const std::vector<Member>& members = replica_.configuration().members();
   std::optional<Slot> discarded;

@@ -187,6 +187,9 @@ class Group final : private Applier::Listener {
 
   // Announces the chosen slots to all members now. They reply with their progress.
   void AnnounceChosen();
+  // Whether a majority can apply the next entry without a snapshot (SH-SPLIT). If some voter may
+  // need one, the call asks all members, waits about a second, and counts only those that answer.
+  runtime::Task<absl::StatusOr<bool>> MajorityCanApply();
 
   // Hands over to `successor` (PX-ABDICATE), and waits until it is the known leader. Returns
   // UNAVAILABLE if the successor does not answer or lacks part of the log.
@@ -392,6 +395,8 @@ class Group final : private Applier::Listener {
   runtime::Task<absl::Status> ChangeMembers(std::optional<Slot> since, Step step);
   absl::Status CheckMembersSince(std::optional<Slot> since) const;
   bool NearlyHaveLog(const Configuration& next) const;
+  // At the leader: whether this log has all that `member` lacks, by that member's last reply.
+  bool NeedsNoSnapshot(const Member& member) const;
   // Waits until `successor` has replied and has all chosen entries, or until a timeout.
   runtime::Task<absl::Status> AwaitSuccessor(ReplicaId successor);
   bool ChildrenHaveBegun() const;

@@ -554,6 +554,24 @@ void Group::AnnounceChosen() {
   Changed();
 }
 
+runtime::Task<absl::StatusOr<bool>> Group::MajorityCanApply() {
+  const auto is_ready = [this](const Member& one) { return !one.voter || NeedsNoSnapshot(one); };
+  if (std::ranges::all_of(replica_.configuration().members(), is_ready)) co_return true;
+  const MonotonicTime asked = In(Duration(0));
+  const MonotonicTime end = HandOverDeadline();
+  const auto applies = [this, asked](const Member& one) {
+    return one.replica == replica_.self() ||
+           (NeedsNoSnapshot(one) && replica_.FindPeer(one.replica)->heard_at >= asked);
+  };
+  AnnounceChosen();
+  while (!ended_ && replica_.leading_ballot()) {
+    if (replica_.configuration().HasMajorityOf(applies)) co_return true;
+    if (In(Duration(0)) >= end) co_return false;
+    CO_RETURN_IF_ERROR(co_await changed_.Wait(std::min(end, In(kLook))));
+  }
+  co_return ended_ ? NoSuchGroup(id_) : NotLeading();
+}
+
 void Group::SetPreferredLeader(ReplicaId replica) {
   replica_.SetPreferredLeader(replica);
   Changed();

@@ -48,6 +48,8 @@ struct Peer {
   // As in the peer's last Accepted.
   Slot truncated_through = {};
   bool may_lag = false;
+  // False if that reply named no durable slot, as while the peer installs a snapshot.
+  bool has_state = false;
 };
 
 using Peers = std::map<ReplicaId, Peer>;

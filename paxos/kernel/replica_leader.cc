@@ -237,6 +237,7 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
   if (accepted.first == Slot()) return TellChosen(moment);
   peer.durable_through = std::max(peer.durable_through, accepted.durable_through);
   peer.truncated_through = accepted.truncated_through;
+  peer.has_state = accepted.durable_through != Slot();
   if (accepted.count > 0) {
     peer.answers.Answered(Slot(accepted.first.value() + accepted.count - 1), moment.monotonic);
   }

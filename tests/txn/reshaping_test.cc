@@ -1,4 +1,4 @@
-// Tests the errors for invalid split and merge orders.
+// Tests which split and merge orders are refused, and with which errors.
 #include "txn/leader/reshaping.h"
 
 #include <gmock/gmock.h>
@@ -6,7 +6,9 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
+#include "absl/strings/str_cat.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/leader/shard.h"
 
@@ -14,6 +16,7 @@ namespace txn {
 namespace {
 
 using ::testing::HasSubstr;
+using namespace std::chrono_literals;
 
 paxos::Configuration On(std::vector<uint32_t> nodes) {
   std::vector<runtime::NodeId> ids(nodes.begin(), nodes.end());
@@ -104,6 +107,80 @@ TEST_F(Protocol, ASplitDuringAnotherIsRefusedAsOutdated) {
   EXPECT_EQ(*first, absl::OkStatus());
   EXPECT_EQ(cluster.Await(leader, shards.Split(GroupId(1), {2, "c", GroupId(102)})),
             absl::OkStatus());
+}
+
+// SH-SPLIT: a replica that fetches a snapshot votes in the parent, but cannot apply a split.
+class SlowSnapshots : public Protocol {
+ protected:
+  SlowSnapshots() : Protocol(Options()) {
+    for (int row = 0; row < 100; ++row)
+      MustCommit(1, {Put(absl::StrCat("a", row), std::string(1000, 'x'))});
+  }
+
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options;
+    options.host.log_retained_bytes = 0;
+    options.host.log_given_bytes_max = 0;
+    options.host.snapshot_chunk_bytes_max = 1000;
+    options.host.copied_bytes_per_second = 4000;
+    return options;
+  }
+  // Keeps the node down until the log has moved on, and returns when it installs a snapshot.
+  void LeaveBehind(int node) {
+    cluster.world(node).Crash();
+    for (int second = 0; second < 3; ++second) {
+      MustCommit(1, {Put("b", "1")});
+      cluster.RunFor(1s);
+    }
+    cluster.world(node).Restart();
+    ASSERT_TRUE(cluster.RunUntil([&] { return cluster.IsOpen(node) && Installs(node); }));
+  }
+  bool Installs(int node) { return Group(node, 1)->begun_snapshot() != 0; }
+  absl::Status Split() {
+    const SplitOrder order{1, "g", GroupId(kChild)};
+    return *cluster.Await(leader_, cluster.program(leader_)->shards().Split(GroupId(1), order));
+  }
+  bool ChildServesSoon() {
+    cluster.RunFor(3s);
+    return Group(leader_, kChild) != nullptr && Group(leader_, kChild)->leading();
+  }
+  // Expects that the parent keeps its keys until `node` has its snapshot, and is split then.
+  void ExpectSplitOnlyAfterSnapshotOf(int node) {
+    const absl::Status refused = Split();
+    ASSERT_TRUE(Installs(node));
+    ASSERT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
+    EXPECT_THAT(std::string(refused.message()), HasSubstr("need a snapshot"));
+    MustCommit(1, {Put("g", "1")});
+    ASSERT_TRUE(cluster.RunUntil([&] {
+      return !Installs(node) && Group(node, 1)->applied() == Group(leader_, 1)->applied();
+    }));
+    EXPECT_EQ(Split(), absl::OkStatus());
+    EXPECT_TRUE(ChildServesSoon());
+  }
+
+  static constexpr int kChild = 100;
+  const int leader_ = cluster.AwaitLeader(1);
+  const int first_ = cluster.FollowerOf(1);
+  const int second_ = cluster.FollowerOf(1, first_);
+};
+
+TEST_F(SlowSnapshots, ASplitIsRefusedWhileBothFollowersFetchOne) {
+  LeaveBehind(first_);
+  LeaveBehind(second_);
+  ExpectSplitOnlyAfterSnapshotOf(first_);
+}
+
+TEST_F(SlowSnapshots, ASplitIsRefusedWhileOneFollowerFetchesOneAndTheOtherIsDown) {
+  LeaveBehind(first_);
+  cluster.world(second_).Crash();
+  ExpectSplitOnlyAfterSnapshotOf(first_);
+}
+
+TEST_F(SlowSnapshots, ASplitDoesNotWaitForAMinority) {
+  LeaveBehind(first_);
+  EXPECT_EQ(Split(), absl::OkStatus());
+  EXPECT_TRUE(ChildServesSoon());
+  EXPECT_TRUE(Installs(first_));
 }
 
 }  // namespace

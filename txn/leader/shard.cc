@@ -44,6 +44,13 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
 
 runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
+  // SH-SPLIT: the child has no leader until a majority has applied the split.
+  CO_ASSIGN_OR_RETURN(const bool can_apply, co_await group->MajorityCanApply());
+  if (!can_apply) {
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("shard ", group->id().value(),
+                     " is not split while too many of its replicas are silent or need a snapshot"));
+  }
   Stager::Hold hold(&stager_, order.at);
   CO_RETURN_IF_ERROR(co_await hold.AwaitUnstaged(group));
   // TX-PROMISE: the child's first commits would have to wait for the promises on its keys.

@@ -249,8 +249,8 @@ Task<void> ChargeBusyLeaders(simulated::Universe* universe, double share) {
 constexpr runtime::Duration kCutMax = 120s;
 
 // A crashed gateway's parts block a split until a leader drops them (TX-STAGE). So a run in which a
-// split has met such parts gets that time too. A new shard has no majority while the replicas of
-// its parent still fetch a snapshot, so each run gets the time of a copy.
+// split has met such parts gets that time too. A leader refuses a split while too many replicas
+// fetch a snapshot (SH-SPLIT), so each run gets the time of a copy.
 void DemandCut(simulated::Universe* universe, ServerCluster* cluster,
                const std::function<bool()>& is_cut) {
   const runtime::Duration limit = kCutMax + cluster->LongestCopy();
