@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <set>
 #include <string>
@@ -228,6 +229,60 @@ TEST(SchemaRaceTest, ResultsAndErrorsMatchTheModel) {
   }
   EXPECT_THAT(prepared, testing::ElementsAre("0A000", "42703", "42804", "42883", "ok"));
   EXPECT_THAT(copied, testing::ElementsAre("42703", "42P01", "ok"));
+}
+
+// SC-VERSIONED: an error reaches the client only if the definitions behind it are still in force.
+class LateErrorTest : public testing::Test {
+ protected:
+  LateErrorTest() {
+    Must("CREATE TABLE t (k int PRIMARY KEY, v int); CREATE TABLE u (v int NOT NULL)");
+    Must("INSERT INTO t VALUES (1, 1)");
+  }
+
+  void Must(const std::string& text) {
+    EXPECT_EQ(cluster_.Run("other", text).status(), absl::OkStatus()) << text;
+  }
+  void Begin(const std::string& text) {
+    cluster_.Begin("late", text);
+    cluster_.cluster().RunFor(std::chrono::seconds(1));
+  }
+  // Waits for the statement, which must still be running. Returns its SQLSTATE or "ok".
+  std::string End() {
+    EXPECT_TRUE(late_.running());
+    EXPECT_TRUE(cluster_.Await("late"));
+    return late_.status().ok() ? "ok" : ReportOf(late_.status()).sqlstate;
+  }
+
+  SqlCluster cluster_;
+  const Client& late_ = *cluster_.client("late", 4);
+};
+
+// The statement reads after the old rows have been removed. At no time did the table lack the row.
+TEST_F(LateErrorTest, RowsThatATruncateHasReplacedCauseNoError) {
+  const std::string from = " FROM t WHERE k = (SELECT 1 + length(pg_sleep(30)::text))";
+  const std::string routine = "DO $$ DECLARE x int; BEGIN SELECT v INTO ";
+  for (const std::string& text : {
+           "INSERT INTO u SELECT max(v)" + from,
+           absl::StrCat(routine, "STRICT x", from, "; END $$"),
+           absl::StrCat(routine, "x", from, "; ASSERT FOUND; END $$"),
+           absl::StrCat(routine, "x", from, "; CASE x WHEN 1 THEN NULL; END CASE; END $$"),
+           absl::StrCat(routine, "x", from,
+                        "; IF NOT FOUND THEN RAISE insufficient_privilege; END IF; END $$"),
+       }) {
+    Begin(text);
+    Must("TRUNCATE t; INSERT INTO t VALUES (1, 1)");
+    EXPECT_EQ(End(), "ok") << text;
+  }
+}
+
+TEST_F(LateErrorTest, ANodeThatCannotReadTheDefinitionsSaysSo) {
+  using runtime::NodeId;
+  Begin(
+      "BEGIN; INSERT INTO u VALUES (1); INSERT INTO u SELECT nullif(length(pg_sleep(30)::text), "
+      "0)");
+  cluster_.cluster().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(4)}});
+  Must("ALTER TABLE u ALTER v DROP NOT NULL");
+  EXPECT_EQ(End(), "57P03");
 }
 
 }  // namespace

@@ -81,12 +81,14 @@ Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
         co_await PassGate(stopped ? txn::Effect::kInterruption : txn::Effect::kError);
     if (!passed.ok()) error = std::move(passed);
   }
+  // A routine can turn a missing row into any error that blames the statement.
   const std::string state = ReportOf(error).sqlstate;
-  const bool about_rows =
-      state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");
+  const bool about_rows = absl::IsInvalidArgument(error) || state.starts_with("22") ||
+                          state.starts_with("23") || state.starts_with("XX");
   if (core_.transaction.get() != nullptr && about_rows) {
+    // The error is true only under current definitions, so a failure to read them replaces it too.
     absl::Status refreshed = co_await reader_->RefreshCatalog();
-    if (absl::IsAborted(refreshed)) error = std::move(refreshed);
+    if (!refreshed.ok()) error = std::move(refreshed);
   }
   co_return core_.transaction.NoteLoss(std::move(error));
 }

@@ -108,7 +108,8 @@ class SqlTransaction final : public RowAccess {
   // Call after each read of a plan that outlives its statement. Fails with ABORTED if one of its
   // tables has changed, because the rows may be gone.
   runtime::Task<absl::Status> CheckReadsOf(const PlannedStatement* plan);
-  // Returns ABORTED if `error` may stem from an outdated definition, and otherwise `error`.
+  // Returns ABORTED if `error` may stem from an outdated definition, another failure if that cannot
+  // be checked, and otherwise `error`.
   runtime::Task<absl::Status> Reconsider(absl::Status error);
 
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
